@@ -61,11 +61,6 @@ impl Places {
             let names = element.get_attribute("data-place").filter(|_| place.right > place.left).unwrap_or_default();
             places.extend(names.split_whitespace().map(|name| (name.to_owned(), place)));
         }
-        for element in layer.parent_element().iter().flat_map(|parent| select(parent, ".sc-scene :is(.sc-card, th)")) {
-            let part = element.get_attribute("data-topic").map(|it| format!("topic:{it}"));
-            let names = part.into_iter().chain(element.get_attribute("data-part"));
-            places.extend(names.map(|name| (Place::Part(name).to_string(), measure(&element))));
-        }
         let voters = layer.parent_element().into_iter().flat_map(|parent| select(&parent, ".mp-voter"));
         Self { named: places, voters: voters.map(|voter| measure(&voter)).collect() }
     }

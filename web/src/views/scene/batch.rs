@@ -50,7 +50,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let further = (cx.height - top - cx.pick(FIXED_PX.0, FIXED_PX.1)) / cx.pick(27.0, 30.0);
     // Headers give a record a second line.
     let has_headers = log.and_then(|log| log.tail.last()).is_some_and(|record| !record.headers.is_empty());
-    let max_records = ((1 + further as usize) / (1 + usize::from(has_headers))).clamp(1, 10);
+    let max_records =
+        ((1 + further as usize) / (1 + usize::from(has_headers))).clamp(1, if cx.is_row { 3 } else { 10 });
     canvas.custom(html! {
         <div key="bytes" class="sc-bytes" style={format!("padding-top:{top}px")}>
             <BatchFields {batch} partition={name.to_string()} {highlights} {pointed} {max_records} />

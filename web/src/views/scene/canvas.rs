@@ -1,17 +1,20 @@
 //! The layers of a scene, back to front: cards, wires and marks. It also collects the routes of flights.
 
 use lab_common::id::NodeId;
-use lab_picture::frame::Flight;
+use lab_picture::{frame::Flight, place::Place};
 use yew::prelude::*;
 
-use super::context::Cx;
+use super::{context::Cx, widgets};
 use crate::{
     base::icon::Glyph,
     views::{
         motion::Route,
-        widgets::geometry::{Rect, Wire},
+        widgets::geometry::{Point, Rect, Wire},
     },
 };
+
+/// The largest distance between two records that travel together.
+const SPACING_PX: f64 = 44.0;
 
 #[derive(Default)]
 pub(super) struct Canvas {
@@ -64,6 +67,8 @@ pub(super) enum Line {
     /// A connection that does not exist yet, such as one of a target assignment.
     Planned,
     Broken,
+    /// The sheath around an encrypted connection.
+    Tunnel,
 }
 
 impl Canvas {
@@ -78,6 +83,33 @@ impl Canvas {
                 { content }
             </div>
         });
+    }
+
+    /// Adds a small card with an icon and a title.
+    pub(super) fn part(
+        &mut self,
+        cx: &Cx<'_>,
+        [part, title]: [&str; 2],
+        [glyph, class]: [&'static str; 2],
+        rect: Rect,
+        content: Html,
+    ) {
+        let card = Card::new(part, rect, classes!("sc-card", "sc-inner", class)).named(title, "");
+        self.card(cx, card, html! { <>{ widgets::title(glyph, title.to_owned(), Html::default()) }{ content }</> });
+    }
+
+    /// Adds a boundary around other parts, which wires may cross.
+    pub(super) fn area(&mut self, cx: &Cx<'_>, [part, title]: [&str; 2], rect: Rect, aside: Html) {
+        self.card(
+            cx,
+            Card::new(part, rect, "sc-set"),
+            html! { <div class="sc-heading"><b>{ title }</b>{ aside }</div> },
+        );
+    }
+
+    /// Adds a few words on a wire.
+    pub(super) fn label(&mut self, cx: &Cx<'_>, part: &str, center: Point, text: &str) {
+        self.mark(cx, part, Rect::around(center, (0.0, 18.0)), "sc-label", html! { <span>{ text }</span> });
     }
 
     /// Adds a box to the diagram's bottom layer, using HTML that the caller provides. The HTML must have a Yew `key`.
@@ -106,6 +138,7 @@ impl Canvas {
                 self.path(&wire.arrowhead(), "is-flowing");
             }
             Line::Broken => self.path(wire, "is-broken"),
+            Line::Tunnel => self.path(wire, "is-tunnel"),
         }
     }
 
@@ -120,6 +153,29 @@ impl Canvas {
     /// Lets `flight` travel along `wire`.
     pub(super) fn route(&mut self, flight: &Flight, wire: &Wire) {
         self.routes.push((flight.clone(), Route(wire.points().to_vec())));
+    }
+
+    /// Draws the wire between two parts, with the flights on it.
+    pub(super) fn link(&mut self, cx: &Cx<'_>, ends: [&str; 2], wire: &Wire, line: Line) {
+        let is_busy = self.carry(cx, ends, wire);
+        self.wire(wire, if is_busy { Line::Flowing } else { line });
+    }
+
+    /// Lets a step's flights between two parts travel along `wire`, in either direction. Returns whether there are any.
+    pub(super) fn carry(&mut self, cx: &Cx<'_>, ends: [&str; 2], wire: &Wire) -> bool {
+        let ends = ends.map(|part| Place::Part(part.into()));
+        let flights: Vec<_> = cx.flights.iter().filter(|it| ends.contains(&it.from) && ends.contains(&it.to)).collect();
+
+        // Records that travel together follow each other.
+        let spacing = (wire.length() / flights.len() as f64).min(SPACING_PX);
+        for (index, flight) in flights.iter().enumerate() {
+            let head = wire.split(wire.length() - index as f64 * spacing).0;
+            let own = head.split((flights.len() - 1 - index) as f64 * spacing).1;
+            if !own.points().is_empty() {
+                self.route(flight, &if flight.from == ends[0] { own } else { own.reversed() });
+            }
+        }
+        !flights.is_empty()
     }
 
     pub(super) fn finish(self, width: f64, height: f64) -> Html {

@@ -36,6 +36,8 @@ pub(super) struct Cx<'a> {
     pub width: f64,
     /// The height available to the diagram, in CSS pixels. A diagram that needs more makes the page scroll.
     pub height: f64,
+    /// Whether the scene is a row of a directed step.
+    pub is_row: bool,
     pub highlights: &'a [Part],
     pub pointed: Option<&'a Part>,
     /// The names of the actions, such as `kill` and `start`, that the learner can trigger with buttons in the diagram.

@@ -7,7 +7,7 @@ use lab_runtime::view::{Action, BrokerView, DirectoryFault, DirectoryView, NodeV
 use yew::prelude::*;
 
 use super::{
-    canvas::{Canvas, Card},
+    canvas::{Canvas, Card, Line},
     context::Cx,
     controls, widgets,
 };
@@ -15,7 +15,7 @@ use crate::{
     base::icon::Glyph,
     state::model::{self, directories, tiered},
     views::widgets::{
-        geometry::{Rect, rect},
+        geometry::{Rect, Wire, rect},
         mirror,
     },
 };
@@ -25,11 +25,16 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         return super::empty(cx, canvas, "This scene needs brokers with several log directories.");
     }
     let brokers: Vec<(&NodeView, &BrokerView)> = model::brokers(cx.view).collect();
+    let largest = brokers.iter().flat_map(|(_, it)| &it.replicas).map(|it| it.size_bytes).max().unwrap_or_default();
+    if cx.is_row && brokers.len() <= 4 && brokers.iter().all(|(_, it)| it.directories.len() == 2) {
+        return wired(cx, canvas, &brokers, largest);
+    }
+
     let (gap, across) = cx.pick((18.0, 4), (8.0, 2));
     let lines = brokers.iter().map(|(_, it)| it.directories.len().div_ceil(across)).max().unwrap_or(1) as f64;
     let (least, most) = cx.pick((150.0 * lines, 210.0 * lines), (26.0 + 98.0 * lines, 26.0 + 140.0 * lines));
     let height = ((cx.height - 14.0) / brokers.len() as f64 - gap).clamp(least, most);
-    let largest = brokers.iter().flat_map(|(_, it)| &it.replicas).map(|it| it.size_bytes).max().unwrap_or_default();
+
     for (index, (node, broker)) in brokers.iter().enumerate() {
         let row = rect(0.0, 14.0 + index as f64 * (height + gap), cx.width, height);
         heading(cx, canvas, node, row);
@@ -45,6 +50,56 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         }
     }
     14.0 + brokers.len() as f64 * (height + gap) - gap
+}
+
+/// Draws brokers with two disks side by side, between the wires that write and replicate the scene's partition.
+fn wired(cx: &Cx<'_>, canvas: &mut Canvas, brokers: &[(&NodeView, &BrokerView)], largest: u64) -> f64 {
+    let name = &cx.subject.partition;
+    let height = cx.height.clamp(376.0, 520.0);
+    let top = cx.pick(56.0, 46.0);
+    let column = |index| rect(0.0, top, cx.width, height - top - 26.0).column(index, brokers.len(), cx.pick(18.0, 4.0));
+    let leader = brokers.iter().position(|(node, _)| cx.partition(name).is_some_and(|it| it.leader == node.id.0));
+    let producer = rect(cx.width / 2.0 - cx.pick(70.0, 44.0), 0.0, cx.pick(140.0, 88.0), 32.0);
+    canvas.part(cx, ["producer", "Producer"], ["producer", "is-line"], producer, Html::default());
+
+    for (index, (node, broker)) in brokers.iter().enumerate() {
+        let area = column(index);
+        let part = format!("broker:{}", node.id);
+        heading(cx, canvas, node, area);
+
+        let (inset, above, gap) = cx.pick((12.0, 34.0, 24.0), (3.0, 26.0, 18.0));
+        let disk = |number: usize| {
+            rect(area.x + inset, area.y + above, area.w - 2.0 * inset, area.h - above - inset).row(number - 1, 2, gap)
+        };
+        for (number, view) in directories::numbered(broker) {
+            Directory { node, broker, number, view, largest }.draw(cx, canvas, disk(number));
+        }
+        if let Some((from, to)) = broker.replicas.iter().find_map(|it| it.directory.zip(it.future.as_ref())) {
+            let wire = Wire::across(disk(from), disk(to.directory));
+            canvas.wire(&wire, Line::Flowing);
+            canvas.label(cx, &format!("move:{}", node.id), (area.center().0 + 30.0, wire.at(0.5).1), "Copy");
+        }
+
+        let Some(leader) = leader else { continue };
+        let x = area.center().0;
+        let has_log = node.process == ProcessState::Alive && broker.replica(name).is_some();
+        let line = if has_log { Line::Idle } else { Line::Broken };
+        if index == leader {
+            let edge = x.clamp(producer.x, producer.right());
+            let way = if edge == x {
+                vec![(x, producer.bottom()), (x, top)]
+            } else {
+                vec![(edge, 16.0), (x, 16.0), (x, top)]
+            };
+            canvas.link(cx, ["producer", &part], &Wire::through(&way), line);
+        } else if cx.partition(name).is_some_and(|it| it.replicas.contains(&node.id)) {
+            let from = column(leader).center().0;
+            let wire =
+                Wire::through(&[(from, area.bottom()), (from, height - 8.0), (x, height - 8.0), (x, area.bottom())]);
+            canvas.link(cx, [&format!("broker:{}", brokers[leader].0.id), &part], &wire, line);
+        }
+    }
+    height
 }
 
 fn heading(cx: &Cx<'_>, canvas: &mut Canvas, node: &NodeView, row: Rect) {
@@ -86,7 +141,8 @@ impl Directory<'_> {
             None => directories::state(view),
         };
         let mut items = if fault == Some(DirectoryFault::Replace) { Vec::new() } else { self.items(cx, is_failed) };
-        let fitting = ((card.h - cx.pick(52.0, 42.0)) / cx.pick(32.0, 24.0)).max(1.0) as usize;
+        let fitting =
+            ((card.h - cx.pick(if cx.is_row { 36.0 } else { 52.0 }, 42.0)) / cx.pick(32.0, 24.0)).max(1.0) as usize;
         let more = if items.len() > fitting { items.split_off(fitting - 1).len() } else { 0 };
         let name = format!("{} of broker {id}", view.path);
         let content = html! {
@@ -172,7 +228,7 @@ impl Directory<'_> {
         end: Html,
     ) -> Html {
         let (part, style) = (format!("{kind}:{name}"), format!("--share:{}%", 100 * bytes / self.largest.max(1)));
-        html! { <li class={classes!("dr-replica", class, cx.lit(&part))} {style} data-part={part.clone()}><b>{ name.to_string() }</b>{ end }</li> }
+        html! { <li class={classes!("dr-replica", class, (*name == cx.subject.partition).then_some("is-subject"), cx.lit(&part))} {style} data-part={part.clone()}><b>{ name.to_string() }</b>{ end }</li> }
     }
 }
 

@@ -1,6 +1,6 @@
 //! The join scene. `axis` shows a windowed join on an axis of event time, and `tasks` shows which task gets each key.
 //!
-//! CSS lays both out (`static/css/join.css`).
+//! CSS lays the axis out (`static/css/join.css`).
 
 mod axis;
 mod tasks;
@@ -36,7 +36,11 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     };
     let is_about_time = ["window", "grace", "stream-time"].iter().any(|kind| cx.highlight(kind).is_some());
     let has_axis = join.view.kind == JoinKind::Windowed && (is_about_time || join.tasks(cx) == 1);
-    let content = if has_axis { axis::draw(cx, canvas, join) } else { tasks::draw(cx, canvas, join) };
+    if !has_axis {
+        return tasks::draw(cx, canvas, join);
+    }
+
+    let content = axis::draw(cx, canvas, join);
     canvas.custom(html! { <div key="join" class="jn-scene">{ content }</div> });
     cx.height
 }
@@ -58,11 +62,17 @@ impl Join<'_> {
         outputs.find(|topic| !self.topology.inputs.contains(topic)).map_or("Results", String::as_str)
     }
 
+    fn title(&self, cx: &Cx<'_>) -> String {
+        let name = &self.application.consumer.name;
+        let title = title_of(cx, name);
+        if title == *name { format!("Application {title}") } else { title }
+    }
+
     /// Renders the application's card around `content`, with the exception that stopped it, if any.
     fn card(&self, cx: &Cx<'_>, setting: String, content: Html) -> Html {
         let client = &self.application.consumer;
-        let (part, title) = (format!("application:{}", client.name), title_of(cx, &client.name));
-        let title = if title == client.name { format!("Application {title}") } else { title };
+        let part = format!("application:{}", client.name);
+        let title = self.title(cx);
         let look = if has_run(self.application) { widgets::process_class(client.process) } else { Some("is-absent") };
         html! {
             <section class={classes!("sc-card", "jn-application", look, cx.lit(&part))} data-part={part.clone()} data-node={client.id.to_string()} role="group" aria-label={title.clone()}>

@@ -1,6 +1,9 @@
 //! The machine scene: the inside of a partition's leader. The log, its flushed part and the requests are the engine's.
 //! The threads, queues and sockets are a model of Apache Kafka's broker (`SocketServer`, `KafkaRequestHandler`).
 
+mod caches;
+mod copies;
+
 use lab_common::id::NodeId;
 use lab_picture::activity::Channel;
 use lab_runtime::view::{NodeView, ReplicaView};
@@ -91,6 +94,14 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let Some((node, log)) = leader.and_then(|node| Some((node, node.broker.as_ref()?.replica(name)?))) else {
         return super::empty(cx, canvas, "This scene shows the partition's leader, and it has none.");
     };
+    if cx.highlight("copies").is_some() {
+        return copies::draw(cx, canvas, node.id);
+    }
+    if let Some(record) = cx.highlight("record") {
+        let offset = record.name.as_ref().and_then(|offset| offset.parse::<u32>().ok());
+        return caches::draw(cx, canvas, node.id, offset.map_or((log.log_end_offset - 1).max(0), i64::from));
+    }
+
     let height = cx.height.clamp(cx.pick(560.0, 400.0), 700.0);
     let layout = Layout::new(cx, height);
     process(cx, canvas, &layout, node);
@@ -99,11 +110,6 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     clients(cx, canvas, &layout);
     wires(cx, canvas, &layout, node.id);
     height
-}
-
-fn part(cx: &Cx<'_>, canvas: &mut Canvas, (part, glyph, title): (&str, &'static str, &str), area: Rect, content: Html) {
-    let card = Card::new(part, area, "sc-card sc-inner").named(title, "");
-    canvas.card(cx, card, html! { <>{ widgets::title(glyph, title.to_owned(), Html::default()) }{ content }</> });
 }
 
 fn process(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, node: &NodeView) {
@@ -128,24 +134,26 @@ fn process(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, node: &NodeView) {
                 if !cx.is_narrow() { <small>{ "Copy the records in, encrypt them, and copy them out" }</small> }</div>
         </div>
     };
-    part(cx, canvas, ("network-threads", "threads", cx.pick("Network threads", "Network")), layout.network, network);
+    canvas.part(
+        cx,
+        ["network-threads", cx.pick("Network threads", "Network")],
+        ["threads", ""],
+        layout.network,
+        network,
+    );
     let waiting = node.broker.as_ref().map_or(0, |broker| broker.delayed_produces);
     let queue = html! { if !cx.is_narrow() { <small>{ "Requests wait here for a free handler." }</small> } };
-    part(cx, canvas, ("request-queue", "menu", cx.pick("Request queue", "Queue")), layout.queue, queue);
+    canvas.part(cx, ["request-queue", cx.pick("Request queue", "Queue")], ["menu", ""], layout.queue, queue);
     let handlers = html! { <>{ threads(cx.pick(HANDLER_THREADS, 4)) }if waiting > 0 && !cx.is_narrow() { <small>{ format!("{} waiting for followers", count(waiting, "write")) }</small> }</> };
-    part(cx, canvas, ("handlers", "threads", cx.pick("Request handlers", "Handlers")), layout.handlers, handlers);
+    canvas.part(cx, ["handlers", cx.pick("Request handlers", "Handlers")], ["threads", ""], layout.handlers, handlers);
 }
 
 fn kernel(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, node: &NodeView, log: &ReplicaView) {
-    canvas.card(
+    canvas.area(cx, ["kernel", "Kernel"], layout.kernel, Html::default());
+    canvas.part(
         cx,
-        Card::new("kernel", layout.kernel, "sc-set"),
-        html! { <div class="sc-heading"><b>{ "Kernel" }</b></div> },
-    );
-    part(
-        cx,
-        canvas,
-        ("socket", "plug", "Socket"),
+        ["socket", "Socket"],
+        ["plug", ""],
         layout.socket,
         html! { if !cx.is_narrow() { <code>{ &node.address }</code> } },
     );
@@ -162,7 +170,7 @@ fn kernel(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, node: &NodeView, lo
             { widgets::offset_labels(&axis, log.log_end_offset, (0.0, slot + 2.0), (slot, 20.0)) }
         </>
     };
-    part(cx, canvas, ("page-cache", "memory", "Page cache"), area, content);
+    canvas.part(cx, ["page-cache", "Page cache"], ["memory", ""], area, content);
 }
 
 fn disk(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect, log: &ReplicaView) {
@@ -176,14 +184,14 @@ fn disk(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect, log: &ReplicaView) {
             <small>{ flushed }</small>
         </>
     };
-    part(cx, canvas, ("disk", "disk", "Disk"), area, content);
+    canvas.part(cx, ["disk", "Disk"], ["disk", ""], area, content);
 }
 
 fn clients(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout) {
     let producers: Vec<_> = cx.view.producers().collect();
     let acked: u64 = producers.iter().map(|producer| producer.acked).sum();
     let content = html! { <small>{ format!("{acked} {}", cx.pick("acknowledged", "acked")) }</small> };
-    part(cx, canvas, ("producer", "producer", widgets::producers_title(&producers)), layout.producer, content);
+    canvas.part(cx, ["producer", widgets::producers_title(&producers)], ["producer", ""], layout.producer, content);
     let Some(consumer) = widgets::consumers_of(cx, &cx.subject.partition.topic).into_iter().next() else { return };
     let name = format!("Consumer {}", consumer.name);
     let content = html! {

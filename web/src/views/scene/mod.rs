@@ -42,7 +42,7 @@ use std::{cell::OnceCell, rc::Rc};
 
 use lab_common::id::NodeId;
 use lab_lessons::{Part, Scene};
-use lab_picture::frame::Focus;
+use lab_picture::{frame::Focus, place::Place};
 use yew::prelude::*;
 
 use self::{canvas::Canvas, context::Cx, gate::Captured};
@@ -89,6 +89,9 @@ pub(crate) struct SceneViewProps {
     /// Whether the one-line summary of the cluster's health is shown above the diagram.
     #[prop_or(true)]
     pub has_status: bool,
+    /// Whether the scene is a row of a directed step, whose height it must not exceed.
+    #[prop_or_default]
+    pub is_row: bool,
     /// The colour theme, on which the dashboard's charts depend.
     #[prop_or_default]
     pub theme: Option<Theme>,
@@ -112,10 +115,11 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             view,
             events,
             headlines: model::headlines(view),
-            flights: snapshot.frame.flights.iter().map(|(flight, _)| flight).filter(|it| focus.includes(&it.transfer)).collect(),
+            flights: snapshot.frame.flights.iter().map(|(flight, _)| flight).filter(|it| matches!(it.from, Place::Part(_)) || focus.includes(&it.transfer)).collect(),
             history: film.history(view.at),
             width: (size.0 / zoom - 2.0 * MARGIN).floor().max(MIN_WIDTH),
             height: (size.1 / zoom - 2.0 * MARGIN).floor(),
+            is_row: props.is_row,
             highlights: &props.highlights,
             pointed: props.pointed.as_ref(),
             verbs: if snapshot.no_faults.is_some() { &[] } else { &props.verbs },

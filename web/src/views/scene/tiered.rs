@@ -6,7 +6,7 @@ mod segments;
 use lab_common::id::NodeId;
 use lab_lessons::Part;
 use lab_picture::Order;
-use lab_picture::activity::Channel;
+use lab_picture::{activity::Channel, place::Place};
 use lab_runtime::view::{
     Action, NodeView, PartitionView, ProcessState, RemoteOperation, RemoteStorageFault, RemoteStorageView, ReplicaView,
 };
@@ -45,7 +45,7 @@ impl Layout {
         brokers.order_by_key(|id| (id.0 != partition.leader, !is_named(*id)));
         // On a phone, a lesson's step has space for the leader and one follower.
         brokers.truncate(if cx.is_narrow() && !cx.highlights.is_empty() { 2 } else { MAX_BROKERS });
-        let (gutter, link, gap, clients) = cx.pick((20.0, 40.0, 6.0, 74.0), (10.0, 28.0, 4.0, 44.0));
+        let (gutter, link, gap, clients) = cx.pick((30.0, 40.0, 6.0, 74.0), (12.0, 28.0, 4.0, 44.0));
         let number = brokers.len() as f64;
         let row = ((cx.height - link - clients - number * gap) / (number + 1.0)).floor();
         let row = row.clamp(cx.pick(72.0, 60.0), cx.pick(124.0, 112.0));
@@ -193,6 +193,14 @@ fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteSt
         }
     };
     canvas.mark(cx, "backlog", place, if is_left { "tr-leg is-left" } else { "tr-leg" }, label);
+    for flight in cx.flying(Channel::External) {
+        let x = layout.x(cx, flight.transfer.offsets.start);
+        let wire = upward(x, first.y);
+        let way = wire.between(&[(x, first.center().1)], Some((x, layout.remote.center().1)));
+        let is_read = flight.from == Place::Part("remote-tier".into());
+        canvas.wire(&if is_read { wire.reversed() } else { wire }, Line::Flowing);
+        canvas.route(flight, &if is_read { way.reversed() } else { way });
+    }
     for operation in &store.in_flight {
         let Some((offset, row)) = tiered::segment_of(&operation.key, &log.name).zip(layout.row(operation.node)) else {
             continue;
@@ -204,7 +212,7 @@ fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteSt
             let (wire, word) = if is_read { (wire.reversed(), "Remote read") } else { (wire, "Upload") };
             canvas.wire(&wire, Line::Flowing);
             // Indexes are separate objects, which only light up the wire.
-            if operation.key.ends_with(".log") {
+            if operation.key.ends_with(".log") && cx.flying(Channel::External).next().is_none() {
                 let part = format!("operation:{} {offset} {}", operation.node, operation.since.0);
                 canvas.mark(cx, &part, Rect::around(wire.at(0.5), (104.0, 24.0)), "tr-operation", word.into());
             }
@@ -215,21 +223,27 @@ fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteSt
 /// Draws the records that travel to the leader and on to `reader`, and those with which a follower catches up.
 fn traffic(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, leader: NodeId, reader: Option<NodeId>) {
     let Some(row) = layout.row(leader) else { return };
-    let (x, y, below) = (row.x * 0.35, row.center().1, layout.clients.y);
+    let (x, y, below) = (row.x * 0.25, row.center().1, layout.clients.y);
     let out = Wire::through(&[(row.x, y), (x, y), (x, below - 2.0)]);
     let feed = Wire::through(&[(cx.width - x, below), (cx.width - x, y), (row.right() + 2.0, y)]);
     [&out, &feed].into_iter().for_each(|wire| canvas.wire(wire, Line::Idle));
+    let replication = |to: Rect| {
+        let bus = row.right() + row.x * 0.45;
+        let [from, to] = [row.bottom() - 18.0, to.center().1];
+        Wire::through(&[(row.right(), from), (bus, from), (bus, to), (row.right(), to)])
+    };
+    for (_, follower) in layout.rows.iter().filter(|(id, _)| *id != leader) {
+        canvas.wire(&replication(*follower), Line::Idle);
+    }
+
     for flight in &cx.flights {
         let transfer = &flight.transfer;
-        let x = layout.x(cx, transfer.offsets.start);
         match (transfer.channel, layout.row(transfer.receiver)) {
             (Channel::Write, _) => canvas.route(flight, &feed),
-            (Channel::Read, _) if reader == Some(transfer.receiver) => {
-                canvas.route(flight, &out.between(&[(x, y)], None))
-            }
+            (Channel::Read, _) if reader == Some(transfer.receiver) => canvas.route(flight, &out),
             // The pulses of single records would hide the segments.
             (Channel::Replicate, Some(to)) if !flight.is_pulse || transfer.offsets.clone().count() > 1 => {
-                canvas.route(flight, &Wire::through(&[(x, y), (x, to.center().1)]));
+                canvas.route(flight, &replication(to));
             }
             _ => {}
         }

@@ -96,18 +96,25 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     coordinator::draw(cx, canvas, &subject, coordinator);
     draw_end_request(cx, canvas, &subject, producer, coordinator);
     let mut bottom = coordinator.bottom() + gap;
+    let mut logs = Vec::new();
     for view in &partitions {
         let card = rect(gutter, bottom, cx.width - 2.0 * gutter, row);
         let (left, right, y) = (gutter * 0.3, cx.width - gutter * 0.3, card.center().1);
         let records = Wire::through(&[(left, producer.bottom()), (left, y), (card.x - 2.0, y)]);
         let markers = Wire::through(&[(right, coordinator.bottom()), (right, y), (card.right() + 2.0, y)]);
         partition::draw(cx, canvas, &subject, view, card, [&records, &markers]);
+        logs.push((&view.name, card.bottom() - 16.0));
         bottom = card.bottom() + gap;
     }
     let consumers = || widgets::consumers_of(cx, &cx.subject.partition.topic).into_iter().chain(cx.view.consumers());
     let Some(consumer) = consumers().min_by_key(|it| !it.reads_committed) else { return bottom };
     let card = rect(gutter, bottom, cx.width - 2.0 * gutter, cx.pick(52.0, 36.0));
     draw_consumer(cx, canvas, consumer, card);
+    for (name, y) in logs.into_iter().filter(|(name, _)| consumer.positions.iter().any(|it| it.name == **name)) {
+        let x = card.right() + gutter * 0.4;
+        let wire = Wire::through(&[(card.right(), y), (x, y), (x, card.center().1), (card.right(), card.center().1)]);
+        canvas.link(cx, [&format!("partition:{name}"), &format!("reader:{}", consumer.id)], &wire, Line::Idle);
+    }
     card.bottom()
 }
 

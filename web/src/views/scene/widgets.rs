@@ -1,5 +1,7 @@
 //! Pieces that several scenes use: titles, logs and a consumer's list.
 
+use std::ops::Range;
+
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     trace::{Event, EventKind},
@@ -7,12 +9,15 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::context::Cx;
+use super::{
+    canvas::{Canvas, Line},
+    context::Cx,
+};
 use crate::{
     base::icon::Glyph,
     state::model::RecordId,
     views::widgets::{
-        geometry::{Axis, Rect},
+        geometry::{Axis, Rect, Wire},
         log::record::{Chip, Look, Placed, Shape},
     },
 };
@@ -56,6 +61,22 @@ pub(super) fn log(
         html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} rect={place(record).1} /> }
     });
     html! { <><div>{ for cut }</div>{ tiles(cx, &replica.name, records.collect(), can_inspect) }</> }
+}
+
+/// Renders the records at these `offsets` of a partition, side by side.
+pub(super) fn records(cx: &Cx<'_>, name: &TopicPartition, offsets: Range<i64>, shape: Shape) -> Html {
+    html! { <div class="sc-records">{ for offsets.filter_map(|offset| Some(cx.chip_at(name, offset)?.inline(shape))) }</div> }
+}
+
+/// In a step, draws the wire at `x` from a partition down to the time axis of the application `reader`. The style
+/// sheet gives the partition's card its height (`windows.css`).
+pub(super) fn intake(cx: &Cx<'_>, canvas: &mut Canvas, name: &TopicPartition, reader: NodeId, x: f64) {
+    if cx.is_row {
+        let wire = Wire::through(&cx.pick([76.0, 100.0], [64.0, 80.0]).map(|y| (x, y)));
+        let ends = [&*format!("partition:{name}"), &format!("reader:{reader}")];
+        canvas.wire(&wire, Line::Idle);
+        canvas.carry(cx, ends, &wire.between(&[(x, 36.0)], Some((x, cx.pick(150.0, 110.0)))));
+    }
 }
 
 fn tiles(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>, can_inspect: bool) -> Html {

@@ -48,6 +48,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
             seconds(record.stream_time)
         )
     });
+    widgets::intake(cx, canvas, &cx.subject.partition, application.consumer.id, cx.width * 0.6);
     canvas.custom(html! {
         <div key="windows" class="sc-windows">
             { input(cx, store) }

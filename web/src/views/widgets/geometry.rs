@@ -83,6 +83,13 @@ impl Wire {
         Self::rounded(corners, CORNER_RADIUS)
     }
 
+    /// Creates the straight line between the facing edges of two boxes in one row or column, from the middle of `from`.
+    pub(crate) fn across(from: Rect, to: Rect) -> Self {
+        let nearest = |it: Rect, (x, y): Point| (x.max(it.x).min(it.right()), y.max(it.y).min(it.bottom()));
+        let end = nearest(to, from.center());
+        Self(vec![nearest(from, end), end])
+    }
+
     pub(crate) fn rounded(corners: &[Point], radius: f64) -> Self {
         let mut points: Vec<Point> = corners.first().copied().into_iter().collect();
         for window in corners.windows(3) {

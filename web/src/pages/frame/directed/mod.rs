@@ -130,7 +130,7 @@ fn scene_row(
     let scene = picture.rows.iter().find_map(|row| if let Body::Scene(scene) = row.body { Some(scene) } else { None });
     html! {
         if let Some(scene) = scene {
-            <SceneView snapshot={snapshot.clone()} subject={Subject::new(scene, about.clone())} highlights={highlights.to_vec()} pointed={pointed.cloned()} has_status=false />
+            <SceneView snapshot={snapshot.clone()} subject={Subject::new(scene, about.clone())} highlights={highlights.to_vec()} pointed={pointed.cloned()} has_status=false is_row=true />
         }
     }
 }

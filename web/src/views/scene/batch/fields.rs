@@ -108,11 +108,17 @@ fn size_of((_, fields): &Section<'_>) -> usize {
 fn size_bar(header: &BatchHeader, sections: &[Section<'_>]) -> Html {
     let (total, records) = (header.total_len(), usize::try_from(header.record_count).unwrap_or(0));
     let rest = total - sections.iter().map(size_of).sum::<usize>();
-    let sizes = sections.iter().map(size_of).chain((rest > 0).then_some(rest));
+    let piece = |section: &Section<'_>| {
+        let bytes = size_of(section);
+        let headers: usize =
+            section.1.iter().filter(|(_, note)| is_in_headers(note)).map(|(_, note)| note.range.len()).sum();
+        let name = if section.0.is_some() { "Record" } else { "Batch header" };
+        html! { <i style={format!("flex:{bytes};--headers:{}%", 100 * headers / bytes.max(1))}><b>{ name }</b><span>{ format!("{bytes} B") }</span></i> }
+    };
     let average = total as f64 / records.max(1) as f64;
     html! {
         <>
-            <div class="sc-batch-bar" aria-hidden="true">{ for sizes.map(|bytes| html! { <i style={format!("flex:{bytes}")}></i> }) }</div>
+            <div class="sc-batch-bar" aria-hidden="true">{ for sections.iter().map(piece) }if rest > 0 { <i style={format!("flex:{rest}")} /> }</div>
             <small>
                 <span>{ format!("{HEADER_LEN} header + {} in {}", total - HEADER_LEN, count(records, "record")) }</span>
                 <span data-part="average">{ format!("{average:.0} bytes per record") }</span>

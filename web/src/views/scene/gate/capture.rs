@@ -15,6 +15,8 @@ use crate::{base::icon::Glyph, views::scene::context::Cx};
 /// The number of bytes shown from the end of a Produce request, where its records are.
 const PRODUCE_BYTES: usize = 48;
 const LOGIN_BYTES: usize = 240;
+/// The number of bytes shown before a secret, where there is no space for more.
+const CONTEXT_BYTES: usize = 10;
 const CACHED_FRAMES: usize = 8;
 
 /// The bytes of the frames on display. Reading an old frame replays the simulation, so each is read only once.
@@ -34,9 +36,7 @@ impl Captured {
 }
 
 pub(super) fn draw(cx: &Cx<'_>, client: ClientIdentity<'_>) -> Html {
-    let begins_at = cx.lab.lesson().map(|lesson| lesson.begins_at).unwrap_or_default();
-    let events = &cx.events[cx.events.partition_point(|event| event.at < begins_at)..];
-    let frames = latest_requests(events, client);
+    let frames = latest_requests(cx, client);
     let content = html! {
         <>
             if frames.is_empty() { <small>{ "No login or record has been captured yet." }</small> }
@@ -49,11 +49,46 @@ pub(super) fn draw(cx: &Cx<'_>, client: ClientIdentity<'_>) -> Html {
     super::panel(cx, "capture", "search", format!("Network capture of {}", client.name), content)
 }
 
+pub(super) fn has_any(cx: &Cx<'_>, client: ClientIdentity<'_>) -> bool {
+    !latest_requests(cx, client).is_empty()
+}
+
+/// Renders only the end of the client's latest login and of its latest Produce request, where their secrets are.
+pub(super) fn secrets(cx: &Cx<'_>, client: ClientIdentity<'_>) -> Html {
+    let frames = latest_requests(cx, client);
+    let line = |(api, title): (ApiKey, &'static str)| {
+        let (event, frame) = frames.iter().rfind(|(_, frame)| frame.api_key == api.code())?;
+        let content = match readable(cx, event, frame) {
+            _ if frame.encrypted => html! { <dd class="is-encrypted"><Glyph name="lock" />{ "Unreadable" }</dd> },
+            Some((bytes, secret)) if secret.is_empty() => {
+                html! { <dd>{ printable(&bytes[bytes.len().saturating_sub(CONTEXT_BYTES)..]) }<b>{ "No secret" }</b></dd> }
+            }
+            Some((bytes, secret)) => {
+                let before = printable(&bytes[secret.start.saturating_sub(CONTEXT_BYTES)..secret.start]);
+                html! { <dd>{ before }<mark>{ printable(&bytes[secret]) }</mark></dd> }
+            }
+            None => return None,
+        };
+        Some(html! { <><dt>{ title }</dt>{ content }</> })
+    };
+    html! { <dl>{ for [(ApiKey::SaslAuthenticate, "Login"), (ApiKey::Produce, "Record")].into_iter().filter_map(line) }</dl> }
+}
+
+/// Returns the bytes that an eavesdropper can read of a request, and the position of the secret in them.
+fn readable(cx: &Cx<'_>, event: &Event, frame: &FrameFacts) -> Option<(Bytes, Range<usize>)> {
+    if frame.encrypted {
+        return None;
+    }
+    let bytes = cx.captured.borrow_mut().bytes(cx, event)?;
+    if frame.api_key == ApiKey::SaslAuthenticate.code() { login(&bytes) } else { Some(produce(&bytes, frame)) }
+}
+
 /// Returns the SaslAuthenticate requests of the client's latest login, and then its latest Produce request.
-fn latest_requests<'a>(events: &'a [Event], client: ClientIdentity<'_>) -> Vec<(&'a Event, &'a FrameFacts)> {
-    let own = events.iter().rev().filter(|event| event.node == client.id);
+fn latest_requests<'a>(cx: &Cx<'a>, client: ClientIdentity<'_>) -> Vec<(&'a Event, &'a FrameFacts)> {
+    let begins_at = cx.lab.lesson().map(|lesson| lesson.begins_at).unwrap_or_default();
+    let own = cx.events.iter().rev().take_while(|event| event.at >= begins_at).filter(|event| event.node == client.id);
     let sent = own.take_while(|event| event.kind != EventKind::Started).filter_map(|event| match &event.kind {
-        EventKind::Sent(frame) if !frame.response => Some((event, &**frame)),
+        EventKind::Sent(frame) if !frame.response && frame.arrives_at <= cx.view.at => Some((event, &**frame)),
         _ => None,
     });
     let is = |key: ApiKey| move |(_, frame): &(&Event, &FrameFacts)| frame.api_key == key.code();
@@ -69,9 +104,7 @@ fn row(cx: &Cx<'_>, event: &Event, frame: &FrameFacts) -> Html {
     let content = if frame.encrypted {
         html! { <dd class="is-encrypted"><span><Glyph name="lock" />{ "Encrypted, and unreadable" }</span></dd> }
     } else {
-        let bytes = cx.captured.borrow_mut().bytes(cx, event);
-        let shown = bytes.and_then(|bytes| if is_login { login(&bytes) } else { Some(produce(&bytes, frame)) });
-        let text = shown.map(|(bytes, secret)| {
+        let text = readable(cx, event, frame).map(|(bytes, secret)| {
             let (before, after) = (printable(&bytes[..secret.start]), printable(&bytes[secret.end..]));
             html! { <>{ before }if !secret.is_empty() { <mark>{ printable(&bytes[secret]) }</mark> }{ after }</> }
         });

@@ -18,7 +18,7 @@ use crate::{
 type Stop = (Outcome, String);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Outcome {
+pub(super) enum Outcome {
     Passed,
     Failed,
     Delayed,
@@ -26,6 +26,19 @@ enum Outcome {
     Off,
     /// No request has come this far.
     Unreached,
+}
+
+impl Outcome {
+    /// Returns the CSS class and the icon.
+    pub(super) fn look(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Passed => ("is-passed", "check"),
+            Self::Failed => ("is-failed", "x"),
+            Self::Delayed => ("is-delayed", "pause"),
+            Self::Off => ("is-off", "arrow"),
+            Self::Unreached => ("is-unreached", "dot"),
+        }
+    }
 }
 
 pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, row: usize) -> Html {
@@ -44,7 +57,9 @@ pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, ro
             ("app", "Application", widgets::process_class(who.process), format!("{} read", a.consumer.read))
         }
     };
-    let (name, part) = (format!("{kind} {}", who.name), format!("client:{}", who.name));
+    let label = widgets::title_of(cx, who.name);
+    let name = if label == who.name { format!("{kind} {label}") } else { label };
+    let part = format!("client:{}", who.name);
     let error = security::error(cx.events, client);
     let stops = stops(cx, client, security, error.is_some());
     html! {
@@ -63,13 +78,7 @@ pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, ro
 }
 
 fn stop(index: usize, title: &'static str, (outcome, text): &Stop) -> Html {
-    let (class, glyph) = match outcome {
-        Outcome::Passed => ("is-passed", "check"),
-        Outcome::Failed => ("is-failed", "x"),
-        Outcome::Delayed => ("is-delayed", "pause"),
-        Outcome::Off => ("is-off", "arrow"),
-        Outcome::Unreached => ("is-unreached", "dot"),
-    };
+    let (class, glyph) = outcome.look();
     html! {
         <div class={classes!("sc-stop", class)} style={format!("--column:{}", index + 2)}>
             <Glyph name={glyph} /><span class="hide">{ title }{ if text.is_empty() { ": not reached" } else { ": " } }</span><small>{ text }</small>
@@ -78,7 +87,7 @@ fn stop(index: usize, title: &'static str, (outcome, text): &Stop) -> Html {
 }
 
 /// Returns the result of each of `CHECKS`, from the client's state and the brokers' events since it started.
-fn stops(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, has_error: bool) -> [Stop; 5] {
+pub(super) fn stops(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, has_error: bool) -> [Stop; 5] {
     let (who, access) = (client.who(), security::access(client));
     let since_start =
         || cx.events.iter().rev().take_while(|event| event.node != who.id || event.kind != EventKind::Started);

@@ -1,10 +1,13 @@
 //! The gate scene: the checks that each client's requests pass, and the ACLs and quotas behind them.
 //!
-//! Errors, principals and ACLs are text of any length, so CSS lays this scene out (`static/css/gate.css`).
+//! Errors, principals and ACLs are text of any length, so CSS lays this scene out (`static/css/gate.css`). A step can
+//! reduce it to the `tap` on one connection, or to the `authorizer`.
 
+mod authorizer;
 mod capture;
 mod client;
 mod quota;
+mod tap;
 
 use lab_runtime::{
     trace::{EventKind, SecurityEvent},
@@ -29,6 +32,13 @@ const CHECKS: [(&str, &str, &str, &str); 5] = [
 
 /// Draws the scene, and returns a nominal height. The style sheet lets the content decide the actual height.
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView) -> f64 {
+    if let Some(client) = cx.highlight("tap").and(cx.view.clients.first()) {
+        return tap::draw(cx, canvas, security, client);
+    }
+    if cx.highlight("authorizer").is_some() {
+        return authorizer::draw(cx, canvas, security);
+    }
+
     let clients: Vec<&ClientView> = cx.view.clients.iter().take(MAX_CLIENTS).collect();
     let more = cx.view.clients.len() - clients.len();
     let has_quotas = !security.quotas.is_empty() || cx.highlight("quotas").is_some();

@@ -8,8 +8,16 @@ use super::Join;
 use crate::{
     base::icon::Glyph,
     views::{
-        scene::{canvas::Canvas, context::Cx, widgets, windows::seconds},
-        widgets::log::record::{Chip, Shape},
+        scene::{
+            canvas::{Canvas, Line},
+            context::Cx,
+            widgets,
+            windows::seconds,
+        },
+        widgets::{
+            geometry::Wire,
+            log::record::{Chip, Shape},
+        },
     },
 };
 
@@ -32,6 +40,7 @@ struct Axis<'a> {
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>) -> Html {
     let task = cx.highlight("task").and_then(|part| part.name.as_ref()?.parse().ok()).unwrap_or(0);
     let (axis, view) = (Axis::new(cx, join, task), join.view);
+    wires(cx, canvas, join, task);
     let waiting = axis.lanes.iter().rfind(|it| it.is_pending);
     canvas.event = waiting
         .map(|it| format!("The record of {} waits for a match with a timestamp from {}.", it.key, axis.range(it)));
@@ -56,6 +65,24 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>) -> Html {
             { join.card(cx, cx.pick(setting, format!("±{}", seconds(view.window_ms))), track) }
             { axis.results(cx, task) }
         </>
+    }
+}
+
+fn wires(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>, task: i32) {
+    let reader = join.application.consumer.id;
+    for (topic, share) in [(join.left(), 0.28), (&join.view.right, 0.72)] {
+        widgets::intake(cx, canvas, &TopicPartition::new(topic, task), reader, cx.width * share);
+    }
+
+    if cx.is_row {
+        let above_end = |distance: f64| (cx.width / 2.0, cx.height - distance);
+        let wire = Wire::through(&cx.pick([80.0, 60.0], [54.0, 38.0]).map(above_end));
+        canvas.wire(&wire, Line::Idle);
+        canvas.carry(
+            cx,
+            [&format!("reader:{reader}"), "output"],
+            &wire.between(&[above_end(120.0)], Some(above_end(24.0))),
+        );
     }
 }
 
@@ -130,7 +157,7 @@ impl<'a> Axis<'a> {
             Some(html! { <li key={offset}>{ chip.inline(cx.pick(Shape::Tile, Shape::Badge)) }</li> })
         };
         html! {
-            <section class={classes!("sc-card", "jn-side", cx.lit(part))} data-part={part} data-topic={name.topic.clone()} role="group" aria-label={format!("Records of {name}")}>
+            <section class={classes!("sc-card", "jn-side", cx.lit(part))} data-part={part} role="group" aria-label={format!("Records of {name}")}>
                 <div>{ widgets::title("log", name.to_string(), Html::default()) }<small>{ if part == "left" { "Left side" } else { "Right side" } }</small></div>
                 <ol class="sc-list">{ for (start.max(end - 3)..end).filter_map(record) }</ol>
             </section>

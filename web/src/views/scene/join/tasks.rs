@@ -1,5 +1,6 @@
-//! One row for each task, with the keys that it gets from each side and the outcome of each left record.
+//! The tasks of a join between its two topics. A key is hashed to a partition, and task N reads partition N of each side.
 
+use lab_client::client::Partitioner;
 use lab_common::id::TopicPartition;
 use lab_runtime::view::{JoinInput, JoinKind};
 use yew::prelude::*;
@@ -7,32 +8,26 @@ use yew::prelude::*;
 use super::Join;
 use crate::{
     base::icon::Glyph,
-    state::model::count,
+    state::model::{application::has_run, count},
     views::{
-        scene::{canvas::Canvas, context::Cx},
-        widgets::log::record::{Chip, Look, Shape},
+        scene::{
+            canvas::{Canvas, Card, Line},
+            context::Cx,
+            controls,
+        },
+        widgets::{
+            geometry::{Rect, Wire, rect},
+            log::record::{Chip, Look, Shape},
+        },
     },
 };
 
 const MAX_TASKS: usize = 6;
-const MAX_KEYS: usize = 6;
+const MAX_KEYS: usize = 4;
 
-pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>) -> Html {
-    let (view, tasks) = (join.view, join.tasks(cx));
-    let heading = |part: &'static str, name: &str, detail: String| {
-        html! { <th scope="col" class={classes!(cx.lit(part))} data-part={part} data-topic={name.to_string()}><b>{ name }</b><small>{ detail }</small></th> }
-    };
-    let partitions = |topic: &str| count(cx.partitions_of(topic).len(), "partition");
-    let role = match view.kind {
-        _ if join.topology.outputs.contains(&view.right) => "Repartitioned",
-        JoinKind::Table => "Table",
-        JoinKind::GlobalTable => "Global table",
-        JoinKind::Windowed => "Stream",
-    };
-    let left_role = if join.topology.outputs.iter().any(|it| it == join.left()) { "Repartitioned" } else { "Stream" };
-    let describe = |role: &str, topic: &str| cx.pick(format!("{role}, {}", partitions(topic)), partitions(topic));
-    let lefts = || view.inputs.iter().filter(|it| it.is_left && !it.is_restored);
-    let missed = lefts().filter(|it| !is_joined(join, it)).count();
+pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>) -> f64 {
+    let client = &join.application.consumer;
+    let lefts = || join.view.inputs.iter().filter(|it| it.is_left && !it.is_restored);
     canvas.event = lefts().next_back().and_then(|record| {
         let other = other_task(cx, join, record)?;
         Some(format!(
@@ -40,25 +35,141 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>) -> Html {
             record.key, record.task
         ))
     });
-    let table = html! {
-        <table class="jn-tasks">
-            <thead><tr>
-                <td></td>
-                { heading("left", join.left(), describe(left_role, join.left())) }
-                { heading("right", &view.right, describe(role, &view.right)) }
-                { heading("output", join.output(), format!("{} joined, {missed} unmatched", lefts().count() - missed)) }
-            </tr></thead>
-            <tbody>{ for (0..tasks.min(MAX_TASKS) as i32).map(|task| row(cx, join, task)) }</tbody>
-        </table>
+
+    let tasks = join.tasks(cx).min(MAX_TASKS);
+    let width = cx.width * cx.pick(0.32, 0.4);
+    let rows = rect((cx.width - width) / 2.0, 78.0, width, (cx.height - 156.0).clamp(tasks as f64 * 54.0, 400.0));
+    let cards: Vec<Rect> = (0..tasks).map(|task| rows.row(task, tasks, cx.pick(8.0, 4.0))).collect();
+    let application = rect(rows.x - 4.0, cx.pick(36.0, 50.0), rows.w + 8.0, rows.h + cx.pick(46.0, 32.0));
+    let title = join.title(cx);
+    let aside = html! {
+        <>
+            if join.tasks(cx) > tasks { <small>{ count(join.tasks(cx) - tasks, "more task") }</small> }
+            { controls::process(cx, client.id, &title, client.process) }
+        </>
     };
-    let more =
-        html! { if tasks > MAX_TASKS { <small>{ format!("and {}", count(tasks - MAX_TASKS, "more task")) }</small> } };
-    let rule = if view.kind == JoinKind::GlobalTable {
-        "Every task sees the whole table"
+    canvas.area(cx, [&format!("application:{}", client.name), &title], application, aside);
+
+    side(cx, canvas, join, true, &cards);
+    side(cx, canvas, join, false, &cards);
+    for (index, card) in cards.iter().enumerate() {
+        task(cx, canvas, join, index as i32, *card);
+    }
+
+    let output = Rect::around((cx.width / 2.0, application.bottom() + 50.0), (cx.width.min(520.0), 44.0));
+    if let Some(error) = &join.topology.error {
+        let area = rect(0.0, application.bottom() + 6.0, cx.width, cx.pick(66.0, 110.0));
+        canvas.card(
+            cx,
+            Card::new("error", area, "sc-card sc-inner is-paused"),
+            html! { <small class="sc-warning">{ error }</small> },
+        );
+        return area.bottom();
+    }
+    let joined: Vec<&JoinInput> = lefts().filter(|it| is_joined(join, it)).collect();
+    let content = html! {
+        <>
+            <div class="sc-records">{ for joined.iter().rev().take(MAX_KEYS).rev().map(|it| letter(cx, &it.key)) }</div>
+            <small>{ format!("{} of {} joined", joined.len(), lefts().count()) }</small>
+        </>
+    };
+    canvas.part(cx, ["output", join.output()], ["log", "is-line"], output, content);
+    canvas.link(cx, [&format!("reader:{}", client.id), "output"], &Wire::across(application, output), Line::Idle);
+    output.bottom()
+}
+
+/// Draws one topic's partitioner, and its partitions beside the cards of their `tasks`.
+fn side(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>, is_left: bool, tasks: &[Rect]) {
+    let (part, topic) = if is_left { ("left", join.left()) } else { ("right", &*join.view.right) };
+    let mirrored = |it: Rect| if is_left { it } else { Rect { x: cx.width - it.right(), ..it } };
+    let (gutter, width) = cx.pick((40.0, cx.width * 0.25), (14.0, cx.width * 0.24));
+    let partitions = cx.partitions_of(topic);
+    let is_global = !is_left && join.view.kind == JoinKind::GlobalTable;
+
+    let head = mirrored(rect(0.0, 0.0, cx.pick(width, cx.width * 0.47), cx.pick(62.0, 46.0)));
+    let rule = if is_global {
+        "Every task has all rows".into()
     } else {
-        "Task N reads partition N of each side"
+        format!("{}(key) % {}", hash_name(cx, &partitions), partitions.len())
     };
-    join.card(cx, cx.pick(rule, "").into(), html! { <>{ table }{ more }</> })
+    canvas.part(cx, [part, topic], ["split", "jn-hash"], head, html! { <code>{ rule }</code> });
+
+    let reader = format!("reader:{}", join.application.consumer.id);
+    for (index, task) in tasks.iter().enumerate().filter(|(index, _)| is_global || *index < partitions.len()) {
+        let name = TopicPartition::new(topic, index as i32);
+        let card = mirrored(Rect { x: gutter, w: width - gutter, ..*task });
+        let rows = if is_global {
+            join.view.global_table.iter().map(|(key, value)| (&**key, &**value)).collect()
+        } else {
+            keys(cx, &name)
+        };
+        let chip = |(key, value): &(&str, &str)| match cx.is_narrow() || rows.len() > 2 {
+            true => letter(cx, key),
+            false => cx.styled(Chip::new(Some(key), Some(value))).inline(Shape::ShortRow),
+        };
+        let title = if is_global { "Table".into() } else { format!("Partition {index}") };
+        let content = html! { <div class="sc-records">{ for rows.iter().rev().take(MAX_KEYS).rev().map(chip) }</div> };
+        canvas.part(cx, [&format!("{part}:{index}"), &title], ["log", "jn-cell"], card, content);
+
+        let [bus, edge] = [gutter * 0.4, gutter].map(|x| if is_left { x } else { cx.width - x });
+        let y = card.center().1;
+        let log = format!("partition:{name}");
+        canvas.link(
+            cx,
+            ["partitioner", &log],
+            &Wire::through(&[(bus, head.bottom()), (bus, y), (edge, y)]),
+            Line::Idle,
+        );
+        canvas.link(cx, [&log, &reader], &Wire::across(card, *task), Line::Idle);
+    }
+}
+
+/// Names the hash function that explains where a topic's keys are. A broker does not know its producers' partitioners.
+fn hash_name(cx: &Cx<'_>, partitions: &[TopicPartition]) -> &'static str {
+    let explains = |partitioner: Partitioner| {
+        let is_placed = |name: &TopicPartition| {
+            keys(cx, name).iter().all(|(key, _)| {
+                partitioner.partition(key.as_bytes(), partitions.len()) == Some(name.partition as usize)
+            })
+        };
+        partitions.iter().all(is_placed)
+    };
+    match () {
+        () if explains(Partitioner::Murmur2Random) => "murmur2",
+        () if explains(Partitioner::ConsistentRandom) => "CRC32",
+        () => "custom",
+    }
+}
+
+/// Draws a task with the keys that it has got. A key that lacks its partner has an empty slot on the other side.
+fn task(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>, task: i32, area: Rect) {
+    let inputs = || join.view.inputs.iter().filter(|it| it.task == task && !it.is_restored);
+    let mut pairs = Vec::new();
+    for left in inputs().filter(|it| it.is_left) {
+        let (class, glyph, outcome) = match () {
+            () if is_joined(join, left) => ("is-joined", "check", "joined"),
+            () if left.is_pending && other_task(cx, join, left).is_none() => ("is-waiting", "clock", "waits"),
+            () => ("is-missed", "x", "has no match"),
+        };
+        pairs.push(html! {
+            <span class={classes!("jn-pair", class)} role="img" aria-label={format!("{} {outcome}", left.key)}>
+                { letter(cx, &left.key) }<Glyph name={glyph} />if is_joined(join, left) { { letter(cx, &left.key) } }
+            </span>
+        });
+    }
+
+    let right = TopicPartition::new(&join.view.right, task);
+    let has_read = join.application.consumer.positions.iter().any(|it| it.name == right && it.position > 0);
+    let unpaired =
+        keys(cx, &right).into_iter().filter(|(key, _)| has_read && !inputs().any(|it| it.is_left && it.key == *key));
+    pairs.drain(..pairs.len().saturating_sub(3));
+    let content = html! { <div class="sc-records">{ for pairs }<i />{ for unpaired.take(3).map(|(key, _)| letter(cx, key)) }</div> };
+    let class = if has_run(join.application) { "jn-cell" } else { "jn-cell is-absent" };
+    canvas.part(cx, [&format!("task:{task}"), &format!("Task {task}")], ["app", class], area, content);
+}
+
+fn letter(cx: &Cx<'_>, key: &str) -> Html {
+    cx.styled(Chip::new(Some(key), None)).inline(Shape::Letter)
 }
 
 /// Returns the newest value of each key in a partition, in order of first appearance.
@@ -86,42 +197,4 @@ fn other_task(cx: &Cx<'_>, join: &Join<'_>, record: &JoinInput) -> Option<i32> {
     let mut partitions = cx.partitions_of(&join.view.right).into_iter();
     let holder = partitions.find(|name| keys(cx, name).iter().any(|(key, _)| *key == record.key))?;
     Some(holder.partition).filter(|task| *task != record.task)
-}
-
-fn row(cx: &Cx<'_>, join: &Join<'_>, task: i32) -> Html {
-    let chip = |(key, value): (&str, &str)| {
-        cx.styled(Chip::new(Some(key), Some(value))).inline(cx.pick(Shape::Row, Shape::Letter))
-    };
-    let side = |topic: &str| {
-        let name = TopicPartition::new(topic, task);
-        let keys = keys(cx, &name);
-        html! {
-            if cx.partition(&name).is_none() { <small>{ cx.pick(format!("No partition {task}"), "None".into()) }</small> }
-            else { { for keys.iter().copied().skip(keys.len().saturating_sub(MAX_KEYS)).map(chip) } }
-        }
-    };
-    let global = join.view.global_table.iter().take(MAX_KEYS).map(|(key, value)| chip((key, value)));
-    let right = if join.view.kind == JoinKind::GlobalTable { global.collect() } else { side(&join.view.right) };
-    let mut lefts: Vec<&JoinInput> =
-        join.view.inputs.iter().filter(|it| it.is_left && !it.is_restored && it.task == task).collect();
-    lefts.drain(..lefts.len().saturating_sub(cx.pick(4, 3)));
-    let part = format!("task:{task}");
-    html! {
-        <tr key={task} class={classes!(cx.lit(&part))} data-part={part.clone()}>
-            <th scope="row">{ format!("Task {task}") }</th>
-            <td data-part={format!("left:{task}")}><div>{ side(join.left()) }</div></td>
-            <td data-part={format!("right:{task}")}><div>{ right }</div></td>
-            <td><ul class="sc-list">{ for lefts.into_iter().map(|record| outcome(cx, join, record)) }</ul></td>
-        </tr>
-    }
-}
-
-fn outcome(cx: &Cx<'_>, join: &Join<'_>, record: &JoinInput) -> Html {
-    let (class, glyph, text) = match other_task(cx, join, record) {
-        _ if is_joined(join, record) => ("sc-good", "check", "joined".to_owned()),
-        Some(other) => ("sc-warning", "x", cx.pick(format!("missed: match in task {other}"), "missed".into())),
-        None if record.is_pending => ("sc-active", "clock", "waits".into()),
-        None => ("sc-warning", "x", cx.pick("has no match", "no match").into()),
-    };
-    html! { <li key={record.id.clone()} {class}><Glyph name={glyph} />{ format!("{} {text}", record.key) }</li> }
 }

@@ -44,12 +44,21 @@ impl Picture<'_> {
             Card::new("mirror", card, class).named("MirrorMaker 2", state).of_node(MirrorView::ID),
             content,
         );
+
+        let x = if self.has_translation { 90.0 } else { self.log.center().0 };
+        let line = if self.is_primary_down { Line::Broken } else { Line::Idle };
+        canvas.wire(&Wire::through(&[(x, self.cards[0].bottom()), (x, card.y - 2.0)]), line);
+        let copy = Wire::through(&[(x, card.bottom()), (x, self.cards[2].y - 2.0)]);
+        canvas.wire(&copy, Line::Idle);
+        canvas.carry(
+            cx,
+            ["mirror", "cluster:backup"],
+            &copy.between(&[(x, card.bottom() - cx.pick(30.0, 4.0))], Some((x, self.cards[2].y + 18.0))),
+        );
         if !self.has_translation {
-            let (x, line) = (self.log.center().0, if self.is_primary_down { Line::Broken } else { Line::Idle });
-            canvas.wire(&Wire::through(&[(x, self.cards[0].bottom()), (x, card.y - 2.0)]), line);
-            canvas.wire(&Wire::through(&[(x, card.bottom()), (x, self.cards[2].y - 2.0)]), Line::Idle);
             return;
         }
+
         let (top, gap) = cx.pick((10.0, 30.0), (26.0, 10.0));
         let area = rect(self.log.x, card.y + top, self.log.w, card.h - top - cx.pick(10.0, 5.0));
         let (left, right) = (area.column(0, 2, gap), area.column(1, 2, gap));

@@ -57,7 +57,7 @@ pub(super) fn draw(
     canvas.wire(records, Line::Idle);
     let slot = Some(axis.slot(log.log_end_offset).within(area).center());
     for flight in cx.flying(Channel::Write).filter(|flight| flight.transfer.partition.as_ref() == Some(name)) {
-        canvas.route(flight, &records.between(&[], slot));
+        canvas.route(flight, records);
     }
     match ending {
         Some(_) if is_held => canvas.wire(markers, Line::Broken),
