@@ -43,6 +43,33 @@ fn a_request_arrives_before_its_record_is_stored() {
     assert_eq!(sequence(&frames_of("lost-answer", 0)), ["Hop", "paid", "Hop", "Hop", "paid", "Hop"]);
 }
 
+/// Returns each flight of a step with the parts of the scene at its ends.
+fn legs(name: &str, step: usize) -> Vec<String> {
+    let frames = frames_of(name, step);
+    let flights = frames.iter().flat_map(|(_, frame)| frame.travelling());
+    let mut legs = Vec::from_iter(flights.map(|flight| text::flight(flight).replace("scene/", "")));
+    legs.dedup();
+    legs
+}
+
+#[test]
+fn a_record_is_readable_on_the_network_only_without_tls() {
+    assert_eq!(legs("tls-and-sasl", 0), ["Password: client -> authentication", "visa-4242: client -> topic"]);
+    assert_eq!(legs("tls-and-sasl", 2)[1..], ["Encrypted: client -> tls", "visa-5100: tls -> topic"]);
+}
+
+#[test]
+fn a_denied_request_ends_at_its_check() {
+    assert_eq!(legs("acls", 0), ["Metadata: client:1001 -> check:topic", "Denied: check:topic -> client:1001"]);
+}
+
+#[test]
+fn only_an_encrypted_response_passes_through_the_jvm() {
+    let legs = legs("why-kafka-is-fast", 3);
+    let ends = Vec::from_iter(legs.iter().filter_map(|leg| leg.split(' ').next_back()));
+    assert_eq!(ends, ["socket:plain", "reader:1101", "buffer", "tls", "socket:tls", "reader:1102"]);
+}
+
 #[test]
 fn a_failover_waits_for_the_session_to_expire() {
     let frames = frames_of("kill-the-leader", 0);

@@ -6,7 +6,7 @@ use crate::{
     server::Server,
 };
 
-const CAPTURE: &str = ".dr-text";
+const CAPTURE: &str = ".gt-capture";
 
 #[tokio::test]
 async fn a_password_is_readable_only_with_plain_and_without_tls() {
@@ -19,7 +19,7 @@ async fn a_password_is_readable_only_with_plain_and_without_tls() {
         assert_eq!(step, readable.len());
         learner.complete(step).await;
         let capture = page.text(CAPTURE).await;
-        readable.push([", password ", "visa-"].map(|text| capture.contains(text)));
+        readable.push(["tulip-garden", "visa-"].map(|text| capture.contains(text)));
         learner.next(step).await;
     }
     assert_eq!(readable, [[true, true], [false, true], [false, false]]);
