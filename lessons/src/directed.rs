@@ -14,6 +14,7 @@ pub(crate) mod raw;
 pub(crate) mod read;
 pub mod reel;
 mod surroundings;
+mod system;
 mod take;
 mod text;
 mod traffic;

@@ -17,5 +17,6 @@ pub mod replica;
 pub mod rows;
 mod scene;
 mod subject;
+pub mod system;
 
 pub use self::{order::Order, scene::Scene, subject::Subject};

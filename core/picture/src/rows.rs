@@ -3,7 +3,7 @@
 mod series;
 mod traffic;
 
-use std::fmt;
+use std::{fmt, rc::Rc};
 
 use lab_runtime::machine::Time;
 
@@ -14,6 +14,7 @@ pub use self::{
 use crate::{
     Scene,
     place::{Place, Spot},
+    system::System,
 };
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -79,6 +80,7 @@ pub enum Body {
     Lines(Vec<Line>),
     /// A picture with a layout of its own, which the page draws from the cluster's view.
     Scene(Scene),
+    System(Rc<System>),
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -358,6 +360,7 @@ impl Row {
             Body::Cards(cards) => cards.iter().map(ToString::to_string).collect(),
             Body::Lines(lines) => lines.iter().map(|line| line.text.clone()).collect(),
             Body::Scene(_) => Vec::new(),
+            Body::System(system) => system.marks(),
             Body::Shelf(shelf) => shelf.tiles.iter().map(ToString::to_string).collect(),
             Body::Plot(plot) => {
                 let values = || plot.points.iter().map(|(_, value)| *value);

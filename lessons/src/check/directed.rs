@@ -8,7 +8,7 @@ use crate::{
     diagnostic::SEE_FORMAT,
     directed::{
         self, Captions, Direction, Play, Take,
-        picture::{Body, Picture, Tone},
+        picture::{Body, Picture, Row, Tone},
     },
     inline, quiz,
 };
@@ -90,6 +90,7 @@ impl Check<'_> {
             problems.extend(knobs::place_problem(knob, &take.plan.opening.variables, &before));
         }
         let notes: Vec<_> = after.rows.iter().flat_map(|row| &row.notes).filter(|note| note.is_due).collect();
+        problems.extend(after.rows.iter().flat_map(stray_callouts));
         let is_editorial = self.rules == Rules::Course;
         if is_editorial && notes.len() > MAX_NOTES {
             problems.push(format!("the picture has more than {MAX_NOTES} callouts"));
@@ -154,6 +155,14 @@ fn combinations(play: &Play) -> Vec<Vec<Value>> {
     all
 }
 
+/// Returns a problem for each callout on a part that a system does not have.
+fn stray_callouts(row: &Row) -> Vec<String> {
+    let Body::System(system) = &row.body else { return Vec::new() };
+    let names = Vec::from_iter(system.parties().into_iter().map(|(name, _)| name));
+    let stray = row.notes.iter().filter_map(|note| note.item.as_deref()).filter(|item| !names.contains(item));
+    stray.map(|item| format!("a callout is on {item}, which is not drawn; write one of {}", names.join(", "))).collect()
+}
+
 /// Returns the placeholders of `text` that have no value, and its links to parts that neither picture draws.
 fn text_problems(text: &str, variables: &Variables, pictures: [&Picture; 2]) -> Vec<String> {
     let mut problems = Vec::new();
@@ -208,6 +217,7 @@ fn parts(picture: &Picture) -> Vec<String> {
                 parts.extend(cards.iter().flat_map(|card| &card.chips).map(|chip| chip.part.clone()));
             }
             Body::Traffic(traffic) => parts.extend(traffic.stations.iter().map(|it| it.card.party.part.clone())),
+            Body::System(system) => parts.extend(system.parts()),
             Body::Scene(scene) => parts.extend(crate::scene::parts(*scene).iter().map(|kind| (*kind).to_owned())),
             Body::Lines(_) | Body::Lane(_) | Body::Tally(_) | Body::Shelf(_) | Body::Plot(_) | Body::Bands(_) => {}
         }

@@ -5,6 +5,7 @@ mod group;
 mod lane;
 mod log;
 mod nodes;
+mod system;
 mod traffic;
 
 use lab_common::id::{NodeId, TopicPartition};
@@ -78,6 +79,7 @@ impl Context<'_> {
             (Source::Metadata { controller, first }, _) => self.metadata(*controller, *first),
             (Source::Files(node), _) => self.files(*node),
             (Source::Scene(scene), _) => (Party::default(), Body::Scene(*scene)),
+            (Source::System(chosen), _) => (Party::default(), self.system(chosen)),
             (Source::Declared(at), _) => self.declared(*at),
             (_, None) => unreachable!("a row about records is planned with its columns"),
         };

@@ -5,7 +5,10 @@ use lab_common::{
     id::{NodeId, NodeKind, TopicPartition},
     sorted::SortedSet,
 };
-use lab_picture::Order;
+use lab_picture::{
+    Order,
+    system::{self, System},
+};
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Fact, Value, occurrences};
 
@@ -13,6 +16,7 @@ use super::{
     Callout, Captions, Direction, MAX_COLUMNS, RowKind, draw, marks, of,
     picture::{Axis, Note, Picture, Tone},
     surroundings::Cast,
+    system::SystemHistory,
     text::with_event,
 };
 use crate::{Lesson, Progress, Scene, Variables, glossary};
@@ -30,6 +34,7 @@ pub struct Opening {
     pub(super) view: ClusterView,
     /// The number of the first event that belongs to the step.
     pub(super) since: u64,
+    pub(super) system: SystemHistory,
     /// At each time, the values of the step's plots and bands in their order.
     pub(super) samples: Vec<(Time, Vec<Value>)>,
 }
@@ -88,6 +93,8 @@ pub(super) enum Source {
     },
     Files(NodeId),
     Scene(Scene),
+    /// The wired picture of the parts with these names, or of all.
+    System(Vec<String>),
     /// The row with this index in the step's `rows`.
     Declared(usize),
 }
@@ -100,6 +107,7 @@ impl Opening {
             variables: progress.variables(lesson),
             view: progress.evidence.view().clone(),
             since: progress.evidence.seen(),
+            system: SystemHistory::default(),
             samples: Vec::new(),
         }
     }
@@ -230,6 +238,15 @@ impl Plan {
                 for node in controllers.filter(|node| name.is_empty() || node.id.to_string() == name) {
                     add(format!("controller:{}", node.id), Source::Metadata { controller: node.id, first }, None);
                 }
+            }
+            // A lesson of an earlier release may have declared a row with this name.
+            system::ROW if direction.rows.iter().all(|row| row.name != text) => {
+                let names = Vec::from_iter(name.split_whitespace().map(String::from));
+                let unknown = names.iter().filter(|name| !System::can_draw(view, name));
+                self.problems.extend(
+                    unknown.map(|name| format!("the system has no client, topic, table or queue named {name}")),
+                );
+                add(system::ROW.into(), Source::System(names), None);
             }
             "files" => add(text.into(), Source::Files(view.node(NodeId(name.parse().ok()?))?.id), None),
             "scene" => add(text.into(), Source::Scene(Scene::named(name)?), None),

@@ -38,7 +38,7 @@ const STEP_LABELS: [&str; 13] = [
     "reply",
     "hint",
 ];
-const ROWS: [&str; 13] = [
+const ROWS: [&str; 14] = [
     "log",
     "partitions",
     "replicas",
@@ -52,6 +52,7 @@ const ROWS: [&str; 13] = [
     "metadata",
     "files",
     "scene",
+    "system",
 ];
 const PINS: [&str; 7] =
     ["committed", "position", "share-start", "high-watermark", "last-stable-offset", "log-start", "log-end"];

@@ -11,6 +11,7 @@ mod samples;
 mod scenes;
 mod schedule;
 mod stops;
+mod system;
 mod trace;
 mod waits;
 

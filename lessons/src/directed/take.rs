@@ -2,13 +2,14 @@
 
 use std::rc::Rc;
 
+use lab_picture::system;
 use lab_runtime::{machine::Time, trace::Event, view::ClusterView};
 use lab_sim::{
     goal::{Expr, Value},
     sim::{Scenario, World, timeline},
 };
 
-use super::{Direction, Opening, Plan, of, pictured_step};
+use super::{Direction, Opening, Plan, of, pictured_step, system::SystemHistory};
 use crate::{
     Lesson, Progress, Variables,
     fork::{self, Reveal},
@@ -143,6 +144,9 @@ impl Take {
             moment.perform(lesson, line)?;
         }
         moment.progress.observe(lesson, &moment.world.view(), []);
+        if direction.subject.iter().any(|row| row.starts_with(system::ROW)) {
+            opening.system = SystemHistory::until(&moment);
+        }
         if opening.needs_samples(lesson) {
             sample(lesson, &premise, &moment.world, &mut opening);
         }

@@ -87,7 +87,7 @@ impl Context<'_> {
 
     /// Returns the pin that `text` declares, such as `committed:billing`, or `was:committed:billing` for its place at
     /// the premise. That one is drawn only once the pin has moved.
-    fn pin(&self, id: usize, text: &str, partition: &TopicPartition) -> Option<Pin> {
+    pub(super) fn pin(&self, id: usize, text: &str, partition: &TopicPartition) -> Option<Pin> {
         let text = self.plan.opening.variables.fill(text);
         let is_past = text.starts_with("was:");
         let declared = text.trim_start_matches("was:");

@@ -8,6 +8,7 @@ mod parts;
 mod records;
 mod scene;
 mod series;
+mod system;
 mod traffic;
 
 use std::rc::Rc;
@@ -28,7 +29,7 @@ use lab_runtime::machine::Time;
 use yew::prelude::*;
 
 use self::geometry::Geometry;
-pub(crate) use self::{geometry::NARROW_PX, group::FULL_PILE, parts::chip, records::tile_class};
+pub(crate) use self::{geometry::NARROW_PX, group::FULL_PILE, parts::chip, records::tile_class, system::SystemView};
 use crate::{
     base::{hooks::use_size, icon::Glyph},
     views::widgets::text::filled,
@@ -154,6 +155,7 @@ impl Cx<'_> {
             Body::Traffic(traffic) => ("dr-traffic", self.traffic(traffic)),
             Body::Lines(lines) => ("dr-lines dr-part", self.text_lines(lines)),
             Body::Scene(_) => ("dr-scene", self.scene()),
+            Body::System(system) => return self.system(system),
         };
         let control = self.props.controls.iter().find(|(id, _)| *id == row.id).map(|(_, button)| button.clone());
         let index = self.props.picture.rows.iter().position(|it| it.id == row.id);

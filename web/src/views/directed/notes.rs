@@ -136,7 +136,7 @@ impl Cx<'_> {
         }
     }
 
-    fn note(&self, note: &Note) -> Html {
+    pub(super) fn note(&self, note: &Note) -> Html {
         let at = note.at;
         let action = self.props.onseek.as_ref().map(|onseek| ("Go to this moment", onseek.reform(move |_| at)));
         callout(&note.text, note.tone, note.number, action)

@@ -7,6 +7,7 @@ mod flights;
 pub(crate) mod places;
 mod routes;
 mod step;
+pub(crate) mod system;
 mod wires;
 
 use std::rc::Rc;
@@ -16,6 +17,7 @@ use lab_picture::{
     activity::Channel,
     frame::{Flight, Focus, Frame, Timer},
     place::Place,
+    system::System,
 };
 use lab_runtime::view::ClusterView;
 use web_sys::Element;
@@ -47,6 +49,10 @@ pub(crate) enum Routing {
     },
     /// The routes that a scene has laid. One frame can take several, as a request with markers for two partitions does.
     Scene(Vec<(Flight, Route)>),
+    System {
+        system: Rc<System>,
+        is_upright: bool,
+    },
 }
 
 #[derive(Properties, PartialEq)]
@@ -80,11 +86,16 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
 
     let frame = lab.frame_since_snapshot().unwrap_or_else(|| props.frame.clone());
     let sheet = Sheet { places: &places, width: size.0 };
+    let harness = match &props.routing {
+        Routing::System { system, is_upright } => Some(system::Harness::new(system, &places, &frame, *is_upright)),
+        _ => None,
+    };
     let mut moving = Vec::new();
     for (flight, share) in &frame.flights {
         let routes = match &props.routing {
             Routing::Map { .. } => Vec::from_iter(Route::of_flight(&places, flight)),
             Routing::Step { rows, .. } => Vec::from_iter(sheet.route(flight, rows)),
+            Routing::System { .. } => harness.iter().filter_map(|it| it.route(flight)).collect(),
             Routing::Scene(laid) => {
                 let own = laid.iter().filter(|(of, _)| of == flight).map(|(_, route)| route.clone());
                 own.chain(through_gate(&places, flight)).collect()
@@ -107,6 +118,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
                 links().filter_map(|it| sheet.wire(it)).collect(),
             )
         }
+        Routing::System { .. } => ("is-system", Html::default(), harness.iter().map(system::Harness::draw).collect()),
         Routing::Scene(_) => ("is-scene", Html::default(), Html::default()),
     };
     // A scene in a step shares the step's frame, whose own layer has the countdowns.

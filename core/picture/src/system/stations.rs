@@ -1,0 +1,237 @@
+//! The partitions, queues and tables of a system, with their contents.
+
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
+    trace::{EventKind, GroupEvent, PipelineEvent, ShareOutcome},
+    view::{
+        ClientView, ConsumerView, DeliveryState, ExternalView, Headline, ProcessState, QueueView, SharePartitionView,
+        TableView,
+    },
+};
+
+use super::{Actor, Area, Contents, Source, Station, Stored, Table, TableRow, Wire, wiring::position};
+use crate::{
+    Order,
+    activity::is_drawn,
+    diagnosis::application::topologies,
+    marks,
+    rows::{Party, Tile, TileKind, Tone},
+};
+
+/// The most records of a station that even a wide picture has space for.
+const MAX_RECORDS: usize = 16;
+const WAITS: (&str, Tone) = ("waits", Tone::Bad);
+
+impl Source<'_> {
+    /// Returns the stations in their order, and gives each of `actors` the tables that it alone uses.
+    pub(super) fn stations(&self, actors: &mut [Actor], wires: &[Wire]) -> Vec<Station> {
+        let users = |name: &str| -> Vec<usize> {
+            let joins = |a: &str, b: &str| wires.iter().any(|wire| wire.from == a && wire.to == b);
+            (0..actors.len()).filter(|at| joins(&actors[*at].name, name) || joins(name, &actors[*at].name)).collect()
+        };
+        let is_listed = self.chosen.iter().any(|name| self.view.clients.iter().all(|it| it.who().name != name));
+        // Without a lesson's order, a station stands at the mean position of its users, which keeps the wires short.
+        let rank = |area: Area, name: &str, topic: &str| {
+            if is_listed {
+                return self.chosen.iter().position(|it| it == name || it == topic).map(|at| (None, at));
+            }
+            let users = users(name);
+            let mean = (100 * users.iter().sum::<usize>()).checked_div(users.len());
+            Some((Some(area), mean.or(self.chosen.is_empty().then_some(usize::MAX))?))
+        };
+
+        let mut ranked = Vec::new();
+        let mut owned = Vec::new();
+        for external in &self.view.externals {
+            for table in &external.tables {
+                let name = &table.name;
+                let is_atomic = self.is_atomic(name);
+                let is_shared = is_atomic || self.chosen.contains(name) || wires.iter().any(|it| it.from == *name);
+                let table = self.table(external, table);
+                if let ([owner], false) = (&users(name)[..], is_shared) {
+                    owned.push((*owner, table));
+                } else if let Some(rank) = rank(Area::Database, name, name) {
+                    let party = table.party.clone();
+                    let contents = Contents::Rows(table);
+                    ranked.push((
+                        rank,
+                        Station {
+                            name: name.clone(),
+                            party,
+                            area: Area::Database,
+                            is_atomic,
+                            contents,
+                            pins: Vec::new(),
+                        },
+                    ));
+                }
+            }
+            for it in &external.queues {
+                ranked.extend(rank(Area::QueueBroker, &it.name, &it.name).map(|rank| (rank, queue(external, it))));
+            }
+        }
+
+        let headlines = self.view.headline();
+        for topic in headlines.chunk_by(|a, b| a.partition.name.topic == b.partition.name.topic) {
+            let own_rank = |it: &Headline| rank(Area::Kafka, &it.partition.name.to_string(), &it.partition.name.topic);
+            // A topic's partitions stay together, whichever members read them.
+            let first = topic.iter().filter_map(own_rank).min();
+            for headline in topic.iter().filter(|it| is_drawn(&it.partition.name)) {
+                let rank = if is_listed { own_rank(headline) } else { first };
+                ranked.extend(rank.map(|rank| (rank, self.partition(headline, topic.len() == 1))));
+            }
+        }
+
+        for (owner, table) in owned {
+            actors[owner].tables.push(table);
+        }
+        ranked.order_by_key(|(rank, _)| *rank);
+        ranked.into_iter().map(|(_, station)| station).collect()
+    }
+
+    fn is_atomic(&self, table: &String) -> bool {
+        let mut writes = topologies(self.view).flat_map(|(_, topology)| &topology.step_targets);
+        writes.any(|tables| tables.len() > 1 && tables.contains(table))
+    }
+
+    fn table(&self, database: &ExternalView, table: &TableView) -> Table {
+        let latest = self.events.iter().rev().find_map(|event| match &event.kind {
+            EventKind::Pipeline(PipelineEvent::Inserted { table: name, key, .. }) if *name == table.name => Some(key),
+            _ => None,
+        });
+        let latest = table.tail.iter().rposition(|row| Some(&row.key) == latest);
+        let rows = table.tail.iter().enumerate().map(|(at, row)| TableRow {
+            key: row.key.clone(),
+            value: row.value.clone(),
+            is_duplicate: table.duplicates > 0 && table.tail[..at].iter().any(|earlier| earlier.id == row.id),
+            is_latest: latest == Some(at),
+        });
+        let party = external_party("table", &table.name, database, String::new());
+        Table { name: table.name.clone(), party, rows: rows.collect(), size: table.rows }
+    }
+
+    fn partition(&self, headline: &Headline, is_whole_topic: bool) -> Station {
+        let name = &headline.partition.name;
+        let log = self.view.replica(NodeId(headline.partition.leader), name);
+        let log = log.or_else(|| self.view.furthest_replica(name));
+
+        let mut tiles = Vec::new();
+        let mut has_earlier = false;
+        if let Some(log) = log {
+            let first = log.log_start_offset.max(log.log_end_offset - 2 * MAX_RECORDS as i64);
+            tiles.extend((first..log.log_end_offset).filter_map(|offset| marks::tile(log, None, offset)));
+            has_earlier = tiles.first().is_some_and(|tile| tile.offset > log.log_start_offset);
+            tiles.retain(|tile| tile.kind != TileKind::Marker);
+            has_earlier |= tiles.drain(..tiles.len().saturating_sub(MAX_RECORDS)).count() > 0;
+        }
+
+        let readers = self.readers(name);
+        let groups = readers.iter().filter_map(|reader| reader.group_id.as_ref().filter(|_| reader.share.is_some()));
+        let share = groups.flat_map(|group| self.view.share_partitions(group)).find(|it| it.name == *name);
+        let slowest = readers.iter().filter_map(|reader| self.progress(reader, name)).min();
+        let stored = |tile: Tile| {
+            let is_held = |it: &&ConsumerView| {
+                it.process != ProcessState::Down && it.working_on == Some((name.clone(), tile.offset))
+            };
+            let (remark, tone) = match (tile.kind, &share, slowest) {
+                (TileKind::Aborted, ..) => ("aborted", Tone::Plain),
+                (TileKind::Removed | TileKind::Open, ..) | (_, None, None) => ("", Tone::Plain),
+                (_, Some(share), _) => self.delivery(share, tile.offset),
+                _ if readers.iter().any(is_held) => ("active", Tone::Leader),
+                (_, _, Some(slowest)) if tile.offset < slowest => ("read", Tone::Plain),
+                _ => WAITS,
+            };
+            Stored { tile, remark: remark.into(), tone }
+        };
+
+        let (state, tone) = if headline.partition.leader < 0 { ("Offline", Tone::Down) } else { ("", Tone::Plain) };
+        let title = if is_whole_topic { name.topic.clone() } else { name.to_string() };
+        Station {
+            name: name.to_string(),
+            party: Party { part: format!("partition:{name}"), name: title, state: state.into(), tone },
+            area: Area::Kafka,
+            is_atomic: false,
+            pins: Vec::new(),
+            contents: Contents::Records(tiles.into_iter().map(stored).collect(), has_earlier),
+        }
+    }
+
+    /// Returns the drawn consumers that have run, and that subscribe to the topic of `partition`.
+    fn readers(&self, partition: &TopicPartition) -> Vec<&ConsumerView> {
+        let topic = &partition.topic;
+        let clients = self.clients().into_iter().filter(|client| self.has_run(client));
+        let readers = clients.filter_map(|client| match client {
+            ClientView::Application(it) if let Some(topology) = &it.topology => {
+                let is_retried = topology.retry_topics.iter().any(|(name, _)| name == topic);
+                (is_retried || topology.inputs.contains(topic)).then_some(&it.consumer)
+            }
+            ClientView::Application(it) => Some(&it.consumer).filter(|it| position(it, partition).is_some()),
+            ClientView::Consumer(it) => it.positions.iter().any(|it| it.name == *partition).then_some(it),
+            ClientView::Producer(_) => None,
+        });
+        readers.collect()
+    }
+
+    /// Returns the offset up to which the group of `reader` has read `partition`. Without an owner, the group will
+    /// resume at its committed offset.
+    fn progress(&self, reader: &ConsumerView, partition: &TopicPartition) -> Option<i64> {
+        let is_member =
+            |it: &&ConsumerView| it.id == reader.id || it.group_id.is_some() && it.group_id == reader.group_id;
+        let running = self.view.consumers().filter(is_member).filter(|it| it.process != ProcessState::Down);
+        running.filter_map(|it| position(it, partition)).max().or_else(|| {
+            let group = self.view.groups().into_iter().find(|group| Some(&group.id) == reader.group_id.as_ref())?;
+            group.committed.iter().find(|(name, _)| name == partition).map(|(_, offset)| *offset)
+        })
+    }
+
+    /// Returns the delivery state of a share group's record (KIP-932).
+    fn delivery(&self, share: &SharePartitionView, offset: i64) -> (&'static str, Tone) {
+        // Below the start offset, the share-partition no longer knows how a delivery ended.
+        let ending = self.events.iter().rev().find_map(|event| match &event.kind {
+            EventKind::Group(GroupEvent::Settled { records, outcome, archived })
+                if records.group == share.group
+                    && records.partition == share.name
+                    && (records.first..=records.last).contains(&offset) =>
+            {
+                Some((*outcome, *archived))
+            }
+            _ => None,
+        });
+        match (share.range_at(offset).map(|range| range.state), ending) {
+            (_, Some((ShareOutcome::Accepted, _))) => ("done", Tone::Good),
+            (_, Some((_, true))) => ("archived", Tone::Down),
+            (Some(DeliveryState::Acquired), _) => ("locked", Tone::Leader),
+            (Some(DeliveryState::Available), _) => WAITS,
+            (None, _) if offset >= share.start_offset => WAITS,
+            _ => ("", Tone::Plain),
+        }
+    }
+}
+
+fn queue(broker: &ExternalView, queue: &QueueView) -> Station {
+    let messages = queue.messages.iter().map(|message| {
+        let (remark, tone) = if message.holder.is_some() { ("unacked", Tone::Leader) } else { WAITS };
+        let key = Some(message.key.clone()).filter(|key| !key.is_empty());
+        let tile =
+            Tile { offset: message.number, key, value: marks::shortened(&message.value), kind: TileKind::Record };
+        Stored { tile, remark: remark.into(), tone }
+    });
+    let state = match queue.acked {
+        _ if queue.ready + queue.unacked > queue.messages.len() => format!("{} waiting", queue.ready),
+        0 => String::new(),
+        acked => format!("{acked} deleted"),
+    };
+    Station {
+        name: queue.name.clone(),
+        party: external_party("queue", &queue.name, broker, state),
+        area: Area::QueueBroker,
+        is_atomic: false,
+        pins: Vec::new(),
+        contents: Contents::Records(messages.collect(), false),
+    }
+}
+
+fn external_party(kind: &str, name: &str, host: &ExternalView, state: String) -> Party {
+    let (state, tone) = marks::process_state(host.process).map_or((state, Tone::Plain), |(it, tone)| (it.into(), tone));
+    Party { part: format!("{kind}:{name}"), name: name.into(), state, tone }
+}

@@ -1,0 +1,165 @@
+//! The actors and stations of a system, with their records and tables.
+
+use lab_lessons::Part;
+use lab_picture::{
+    rows::{Party, Pin, Tile},
+    system::{Actor, Contents, Station, Stored, Table, TableRow, Work},
+};
+use yew::prelude::*;
+
+use super::Drawing;
+use crate::{
+    base::icon::Glyph,
+    state::model::key::KeyStyle,
+    views::{
+        directed::{tile_class, tone_class},
+        motion::system::{part_place, record_place},
+        widgets::text::filled,
+    },
+};
+
+impl Drawing<'_> {
+    fn index(&self, name: &str) -> usize {
+        self.props.system.index_of(name).expect("a drawn part belongs to the system")
+    }
+
+    /// Returns the class of a part that has one of these `names` under one of these `kinds`.
+    fn lit(&self, kinds: &[&str], names: &[&str]) -> Option<&'static str> {
+        let is_it = |it: &Part| kinds.contains(&&*it.kind) && it.name.as_deref().is_none_or(|it| names.contains(&it));
+        self.props.lit.iter().any(is_it).then_some("is-lit")
+    }
+
+    /// Outlines the part `name` if a callout points to it, and adds the callouts' numbers.
+    fn spot(&self, name: &str) -> Html {
+        let notes = || self.props.notes.iter().filter(|note| note.is_due && note.item.as_deref() == Some(name));
+        let numbers =
+            notes().filter_map(|note| note.number.map(|it| html! { <b class={tone_class(note.tone)}>{ it }</b> }));
+        html! {
+            if let Some(last) = notes().next_back() {
+                <div class={classes!("dr-spot", "sy-spot", tone_class(last.tone))} aria-hidden="true">{ for numbers }</div>
+            }
+        }
+    }
+
+    pub(super) fn actor(&self, actor: &Actor) -> Html {
+        let Actor { name, party, .. } = actor;
+        let clients = Vec::from_iter(actor.clients.iter().map(|(_, name)| name.as_str()));
+        let lit = self.lit(&["application", "consumer", "producer"], &clients);
+        let extras =
+            self.props.extras.iter().filter(|(of, _)| clients.contains(&of.as_str())).map(|(_, it)| it.clone());
+        let stage =
+            |(name, value): &(String, Option<String>)| html! { <li><span>{ name }</span><b>{ value.clone() }</b></li> };
+        let table = |table: &Table| html! { <div class={classes!("sy-held", tone_class(table.party.tone))}>{ self.table(table) }</div> };
+
+        let only_writes = actor.clients.len() == 1 && party.part.starts_with("producer");
+        let weight = if only_writes { 2 } else { 3 + usize::from(!actor.tables.is_empty()) + actor.stages.len() / 2 };
+        html! {
+            <div key={name.clone()} class={classes!("dr-row", "dr-part", "sy-part", "sy-actor", tone_class(party.tone), lit)} style={format!("--weight:{weight}")}
+                data-part={party.part.clone()} data-place={part_place(self.index(name)).to_string()}>
+                <div class="sy-contents" aria-hidden="true">
+                    { title(party, &[]) }
+                    <div class="sy-tables">{ for actor.tables.iter().map(table) }</div>
+                    if !actor.stages.is_empty() { <ol class="sy-stages">{ for actor.stages.iter().map(stage) }</ol> }
+                    if !only_writes { <div class="sy-work">{ actor.work.as_ref().map(|work| self.work(work)) }</div> }
+                </div>
+                <>{ for extras }</>
+                { self.spot(name) }
+            </div>
+        }
+    }
+
+    fn work(&self, work: &Work) -> Html {
+        html! {
+            <>
+                <span class={classes!(work.is_done.then_some("is-done"))} style={format!("--tile:{}px", self.layout.tile_px(&work.input))}>{ tile(&work.input, None) }</span>
+                <p class={tone_class(work.tone)}>{ work.text.replace("Exception", "\u{200b}Exception") }</p>
+            </>
+        }
+    }
+
+    /// Draws the newest rows, or those around the one that was written last.
+    fn table(&self, table: &Table) -> Html {
+        let most = self.layout.table_rows;
+        let latest = table.rows.iter().position(|row| row.is_latest);
+        let first = table.rows.len().saturating_sub(most).min(latest.unwrap_or(usize::MAX));
+        let row = |row: &TableRow| {
+            let class = classes!(
+                KeyStyle::of(Some(&row.key)).class,
+                row.is_latest.then_some("is-latest"),
+                row.is_duplicate.then_some("is-bad")
+            );
+            html! { <li {class}><span>{ &row.key }if row.is_duplicate { { " again" } }</span><b>{ &row.value }</b></li> }
+        };
+
+        let Party { part, name, state, .. } = &table.party;
+        let (kind, own) = part.split_once(':').unwrap_or_default();
+        let state = if state.is_empty() && table.size > most { format!("{} rows", table.size) } else { state.clone() };
+        html! {
+            <div class={classes!("sy-table", self.lit(&[kind], &[own]))} style={format!("--rows:{most}")} data-part={part.clone()}>
+                <p><Glyph name={if kind == "table" { "external" } else { "memory" }} /><b>{ filled(name) }</b><small>{ filled(&state) }</small></p>
+                <ul>{ for table.rows.iter().skip(first).take(most).map(row) }</ul>
+                { self.spot(&table.name) }
+            </div>
+        }
+    }
+
+    pub(super) fn station(&self, station: &Station) -> Html {
+        let Station { name, party, .. } = station;
+        let index = self.index(name);
+        let (kind, contents) = match &station.contents {
+            Contents::Rows(table) => ("sy-shared", self.table(table)),
+            Contents::Records(records, has_earlier) => {
+                let records = self.records(station, records, *has_earlier);
+                ("sy-log", html! { <>{ title(party, &station.pins) }{ records }{ self.spot(name) }</> })
+            }
+        };
+        let topic = name.rsplit_once('-').map_or(name.as_str(), |(topic, _)| topic);
+        let lit = self.lit(&["partition", "topic", "queue"], &[name, topic]);
+        html! {
+            <div class={classes!("dr-row", "dr-part", "sy-part", kind, tone_class(party.tone), lit)} data-part={party.part.clone()} data-place={part_place(index).to_string()}>{ contents }</div>
+        }
+    }
+
+    fn records(&self, station: &Station, records: &[Stored], has_earlier: bool) -> Html {
+        let index = self.index(&station.name);
+        let (folded, shown) = records.split_at(self.layout.folded(station));
+        // A pin stands before the first record from its offset on, or else before the free slot.
+        let next = |pin: &Pin| records.iter().map(|it| it.tile.offset).find(|offset| *offset >= pin.offset);
+        let pinned = |offset: Option<i64>| station.pins.iter().any(|pin| next(pin) == offset).then_some("is-pinned");
+        let record = |it: &Stored| {
+            let place = record_place(index, Some(it.tile.offset)).to_string();
+            html! {
+                <li class={classes!(tone_class(it.tone), pinned(Some(it.tile.offset)))} style={format!("--tile:{}px", self.layout.record_px(it))}>
+                    { tile(&it.tile, Some(place)) }<small>{ &it.remark }</small>
+                </li>
+            }
+        };
+
+        // A reader that is further behind has its wire at the mark of the earlier records.
+        let first = shown.first().map_or(i64::MIN, |it| it.tile.offset);
+        let behind = self.props.system.wires.iter().filter_map(|wire| wire.offset).filter(|offset| *offset < first);
+        let earlier = folded.iter().map(|it| it.tile.offset).chain(behind);
+        let earlier = Vec::from_iter(earlier.map(|offset| record_place(index, Some(offset)).to_string())).join(" ");
+        html! {
+            <ol class="sy-records">
+                if has_earlier || !folded.is_empty() { <li class="sy-earlier" data-place={earlier}>{ "…" }</li> }
+                <>{ for shown.iter().map(record) }</>
+                <li class={classes!("sy-slot", pinned(None))} data-place={record_place(index, None).to_string()} />
+            </ol>
+        }
+    }
+}
+
+fn title(party: &Party, pins: &[Pin]) -> Html {
+    html! {
+        <p class={classes!("sy-title", tone_class(party.tone))}>
+            <b>{ filled(&party.name) }</b><small>{ filled(&party.state) }</small>
+            { for pins.iter().map(|pin| html! { <small class="sy-pin" data-part={pin.part}>{ &pin.text }</small> }) }
+        </p>
+    }
+}
+
+fn tile(tile: &Tile, place: Option<String>) -> Html {
+    let class = classes!("dr-tile", "sy-tile", KeyStyle::of(tile.key.as_deref()).class, tile_class(tile.kind));
+    html! { <span {class} data-place={place}><small>{ tile.key.clone() }</small><b>{ &tile.value }</b></span> }
+}
