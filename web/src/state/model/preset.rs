@@ -96,12 +96,14 @@ pub(crate) static PRESETS: [Preset; 22] = [
         "pipelines",
         "Pipelines",
         "T1 and T2 save orders, with retries and dead letters. T3 and T4 count them.",
-    ),
+    )
+    .in_scene(Scene::Pipeline),
     Preset::new(
         "streams-groups",
         "Streams groups",
         "Three applications count orders, with a standby task for each state store.",
-    ),
+    )
+    .in_scene(Scene::Pipeline),
     Preset::new("secure", "Security", "Each client passes TLS, a SCRAM login and the ACLs."),
     Preset::new("quotas", "Quotas", "A quota throttles the noisy producer P2, and does not slow P1."),
     Preset::new("disks", "Log directories", "Each broker has two log directories, and keeps serving if one fails."),

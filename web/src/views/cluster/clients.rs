@@ -3,7 +3,7 @@
 use lab_common::id::NodeId;
 use lab_lessons::directed::{
     marks,
-    picture::{Body, Party, Row, Shelf, Tile, TileKind, Tone},
+    picture::{Body, Party, Row, Shelf, Tone},
 };
 use lab_picture::place::Place;
 use lab_runtime::{
@@ -12,7 +12,7 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::{Cx, buttons::ProcessButtons};
+use super::{Cx, Section, buttons::ProcessButtons};
 use crate::{
     base::icon::Glyph,
     state::{
@@ -123,16 +123,12 @@ impl Cx<'_> {
 
     pub(super) fn applications(&self) -> Html {
         let can_start = self.props.controls.verbs.contains(&"start");
-        let applications = self.view.applications().filter(|it| can_start || application::has_run(it));
+        let applications = self.view.applications().filter(|_| !self.shown.contains(&Section::System));
+        let applications = applications.filter(|it| can_start || application::has_run(it));
         let mut cards: Vec<Card> = applications.map(|it| self.application(it)).collect();
         cards.extend(self.view.externals.iter().map(external));
         cards.extend(self.view.remote_storage.as_deref().map(|store| self.remote_storage(store)));
         self.deck("Applications", cards, Html::default())
-    }
-
-    pub(super) fn stores(&self) -> Html {
-        let stores = self.view.applications().filter_map(|it| self.store(it));
-        self.rows(stores.chain(self.view.externals.iter().flat_map(|it| self.contents(it))).collect())
     }
 
     fn application(&self, it: &ApplicationView) -> Card {
@@ -140,6 +136,23 @@ impl Cx<'_> {
         let label = format!("Application {}", consumer.name);
         let (state, is_fault) = application::state(it);
         let state = it.task_status().map_or_else(|| capitalized(state), str::to_owned);
+        let state = (state, if is_fault { Tone::Bad } else { Tone::Plain });
+        let mut party = party(
+            format!("application:{}", consumer.name),
+            self.title(&consumer.name, &label),
+            consumer.process,
+            state,
+        );
+        if !application::has_run(it) {
+            party.state = "Not started".into();
+            party.tone = Tone::Absent;
+        }
+        let buttons = html! { <ProcessButtons node={consumer.id} name={format!("application {}", consumer.name)} process={consumer.process} /> };
+        Card { label, node: Some(consumer.id), party, lines: texts(self.application_details(it)), buttons }
+    }
+
+    /// Returns the lines on an application's processors, counters and errors.
+    pub(super) fn application_details(&self, it: &ApplicationView) -> Vec<String> {
         let mut lines = match (&it.topology, it.service()) {
             (_, Some(service)) if service.is_source => {
                 vec![format!("{} created, {} waiting", count(service.accepted as usize, "event"), service.blocked)]
@@ -160,20 +173,10 @@ impl Cx<'_> {
             lines.push(format!("{transaction}; {} committed, {} aborted", it.committed, it.aborted));
         }
         lines.extend(self.last_error(it).map(|error| format!("Last error: {error}")));
-        let state = (state, if is_fault { Tone::Bad } else { Tone::Plain });
-        let mut party = party(
-            format!("application:{}", consumer.name),
-            self.title(&consumer.name, &label),
-            consumer.process,
-            state,
-        );
         if !application::has_run(it) {
-            party.state = "Not started".into();
-            party.tone = Tone::Absent;
             lines.truncate(1);
         }
-        let buttons = html! { <ProcessButtons node={consumer.id} name={format!("application {}", consumer.name)} process={consumer.process} /> };
-        Card { label, node: Some(consumer.id), party, lines: texts(lines), buttons }
+        lines
     }
 
     /// Returns what stopped an application or, if an attempt has failed, its latest exception. A running consumer's own
@@ -211,42 +214,6 @@ impl Cx<'_> {
         let lab = self.lab.clone();
         let controls = self.props.controls.clone();
         html! { <button class="cl-button" onclick={move |_| controls.act(&lab, &action)}><Glyph name={glyph} />{ label }</button> }
-    }
-
-    /// Returns the newest of `entries`, which are keys with their values, as tiles. There are `total` in all.
-    fn entries<'e>(&self, entries: impl Iterator<Item = (&'e String, &'e String)>, total: usize) -> Shelf {
-        let entries: Vec<_> = entries.collect();
-        let shown = &entries[entries.len().saturating_sub(self.columns())..];
-        let tile = |((key, value), offset): (&(&String, &String), i64)| Tile {
-            offset,
-            key: Some((*key).clone()),
-            value: marks::shortened(value),
-            kind: TileKind::Record,
-        };
-        Shelf { folded: total.saturating_sub(shown.len()), tiles: shown.iter().zip(0..).map(tile).collect() }
-    }
-
-    fn store(&self, it: &ApplicationView) -> Option<(Row, Handle)> {
-        let stores = &it.topology.as_ref()?.stores;
-        let size: usize = stores.iter().map(|store| store.size).sum();
-        let entries = stores.iter().flat_map(|store| &store.entries).map(|(key, value)| (key, value));
-        let name = &it.consumer.name;
-        (size > 0).then(|| {
-            shelf(format!("store:{name}"), format!("Store of {name}"), count(size, "key"), self.entries(entries, size))
-        })
-    }
-
-    fn contents(&self, external: &ExternalView) -> Vec<(Row, Handle)> {
-        let tables = external.tables.iter().map(|table| {
-            let rows = self.entries(table.tail.iter().map(|row| (&row.key, &row.value)), table.rows);
-            shelf(format!("table:{}", table.name), table.name.clone(), "Table".into(), rows)
-        });
-        let queues = external.queues.iter().map(|queue| {
-            let messages =
-                self.entries(queue.messages.iter().map(|it| (&it.key, &it.value)), queue.ready + queue.unacked);
-            shelf(format!("queue:{}", queue.name), queue.name.clone(), "Queue".into(), messages)
-        });
-        tables.chain(queues).collect()
     }
 }
 

@@ -158,7 +158,6 @@ impl Cx<'_> {
         let in_topic = self.headlines.iter().filter(|it| it.partition.name.topic == open.topic).count();
         let is_subject = |it: &&Headline| match self.props.scene {
             _ if it.partition.name == *open => true,
-            Some(Scene::Pipeline | Scene::Services) => !model::is_internal(&it.partition) && it.log_end_offset > 0,
             Some(Scene::Flow) => it.partition.name.topic == open.topic,
             // A group's row lists every partition.
             Some(Scene::Group) => {

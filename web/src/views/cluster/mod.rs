@@ -30,6 +30,7 @@ mod sections;
 mod selection;
 mod sentence;
 mod subject;
+mod system;
 mod topics;
 mod wiring;
 
@@ -289,7 +290,10 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
                     </div>
                     { cx.section(&Section::Consumers) }
                     if layout.is_compact && !layout.has_sides { <div class="cl-section mp-rest">{ cx.rest() }</div> }
-                    <Layer frame={with_frames_in_flight(snapshot)} {routing} {revision} view={view.clone()} {choose} />
+                    // A system lays its own wires.
+                    if !cx.shown.contains(&Section::System) {
+                        <Layer frame={with_frames_in_flight(snapshot)} {routing} {revision} view={view.clone()} {choose} />
+                    }
                     <Badges narration={narration.clone()} is_single={*is_guided} {revision} />
                 }
             </div>
@@ -332,7 +336,7 @@ impl Cx<'_> {
             Section::Received => self.received_shelves(),
             Section::Consumers => html! { <>{ self.groups() }{ self.consumers() }</> },
             Section::Applications => self.applications(),
-            Section::Stores => self.stores(),
+            Section::System => self.system(),
         }
     }
 

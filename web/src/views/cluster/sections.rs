@@ -4,7 +4,7 @@ use lab_lessons::Scene;
 
 use self::Section::{
     Applications, Brokers, Consumers, Controllers, Extent, Logs, MetadataLogs, Producers, Queues, Received, Replicas,
-    Stores, Topics,
+    System, Topics,
 };
 use crate::state::lab::Callout;
 
@@ -27,8 +27,8 @@ pub(super) enum Section {
     Received,
     Consumers,
     Applications,
-    /// The contents of state stores, tables and queues.
-    Stores,
+    /// The wired picture of applications, with their topics, tables and queues.
+    System,
 }
 
 /// The sections around the board.
@@ -48,8 +48,7 @@ pub(super) fn of_scene(scene: Option<Scene>) -> &'static [Section] {
         Some(Scene::Quorum) => &[MetadataLogs, Brokers],
         Some(Scene::Flow | Scene::Log) => &[Producers, Logs, Received, Consumers],
         Some(Scene::Group) => &[Logs, Queues, Consumers],
-        Some(Scene::Pipeline) => &[Producers, Applications, Stores, Logs, Received, Consumers],
-        Some(Scene::Services) => &[Producers, Applications, Stores, Logs, Consumers],
+        Some(Scene::Pipeline | Scene::Services) => &[Producers, System, Applications, Consumers],
         Some(_) => &[],
     }
 }
@@ -86,9 +85,9 @@ fn homes(callout: &Callout) -> &'static [Section] {
         "controller" | "quorum" | "metadata-log" => &[Controllers, MetadataLogs],
         "producer" | "partitioner" | "buffer" => &[Producers],
         "consumer" | "group" | "coordinator" | "phases" | "lag" => &[Consumers],
-        "partition" | "topic" => &[Logs, Topics, Replicas],
+        "partition" | "topic" => &[Logs, Topics, Replicas, System],
         "isr" | "key" | "high-watermark" | "last-stable-offset" | "committed-offset" | "log-start" => &[Replicas, Logs],
-        "table" | "store" | "queue" => &[Stores],
+        "table" | "store" | "queue" => &[System],
         _ => &[Applications, Replicas, Logs],
     }
 }

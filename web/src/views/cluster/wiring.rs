@@ -34,6 +34,10 @@ impl Cx<'_> {
     /// Returns the transfers whose ends the sections draw.
     pub(super) fn focus(&self) -> Focus {
         use Section::{Applications, Brokers, Consumers, Controllers, MetadataLogs, Producers, Replicas};
+        if self.shown.contains(&Section::System) {
+            return Focus { channels: Some(vec![Channel::Write, Channel::Read]), partitions: None };
+        }
+
         let has = |sections: &[Section]| sections.iter().any(|section| self.shown.contains(section));
         let has_writers = has(&[Producers, Applications]);
         let has_brokers = has(&[Brokers, Replicas]);
