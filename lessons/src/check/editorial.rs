@@ -16,10 +16,7 @@
 //! - A question has `pinned` or `source`. One with `do` that a step asks also has `evidence`.
 //! - A snippet has 5 to 15 lines.
 //!
-//! Two more tries of a free step must miss the target: every knob at its last value, and every knob at the end that is
-//! farther from its `start`. A typed word keeps its `start` in both. So measure what each remedy costs, limit that
-//! figure in `target`, and add a reply and a callout for overshooting. Reorder choices only if they have no order and
-//! no trade-off.
+//! A free step's `target` limits a remedy's cost only if Kafka imposes one. If the remedy is free, the text says so.
 //!
 //! # Clients and group protocols
 //!

@@ -1,4 +1,4 @@
-//! Checks the knobs of free steps: their places in the picture, and that their far ends miss the target.
+//! Checks the knobs of free steps: their places in the picture.
 
 use lab_sim::goal::Value;
 
@@ -31,6 +31,7 @@ pub(super) fn place_problem(knob: &Knob, premise: &Variables, picture: &Picture)
     None
 }
 
+/// Implements the deprecated function of this name. No check uses it.
 pub(crate) fn trivial_free_steps(lesson: &Lesson) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (index, step) in lesson.steps.iter().enumerate() {

@@ -431,7 +431,6 @@ fn run_check(args: &CheckArgs) -> Outcome {
             report.troubles.extend(read_exercise(directory, &lesson).err().unwrap_or_default());
             if is_built_in {
                 report.troubles.extend(directed::unchecked_claims(&lesson).iter().map(ToString::to_string));
-                report.troubles.extend(directed::trivial_free_steps(&lesson).iter().map(ToString::to_string));
             }
         }
         let source = Path::new(SOURCES).join(folder.name);
