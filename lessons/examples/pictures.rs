@@ -41,13 +41,20 @@ fn print_steps(lesson: &Lesson, has_events: bool) -> Result<(), String> {
             }
         } else if let Some(take) = takes.last().filter(|take| take.step == index) {
             print_take(lesson, take, has_events);
+        } else if let Some(before) = Take::before_question(lesson, index, &takes) {
+            println!("== Show me, asked at {} ms", before.ends_at().as_ms());
+            print_take(lesson, &before.then_question(lesson, index, lesson.seed)?, has_events);
         }
     }
     Ok(())
 }
 
 fn print_take(lesson: &Lesson, take: &Take, has_events: bool) {
-    print!("-- at {} ms\n{}", take.starts_at().as_ms(), take.plan.draw(lesson, &take.premise.progress, false));
+    print!(
+        "-- at {} ms\n{}",
+        take.starts_at().as_ms(),
+        take.waiting_plan(lesson).draw(lesson, &take.premise.progress, false)
+    );
     for event in take.plan.events(&take.ending.progress).iter().filter(|_| has_events) {
         let fields: Vec<String> = event.fields.iter().map(|(name, value)| format!("{name}: {value}")).collect();
         println!("   {} {}{{{}}}", event.at.as_ms(), event.name, fields.join(", "));

@@ -7,9 +7,11 @@
 //!
 //! Only the page uses this module, so its names may change between releases.
 
+pub(crate) mod closing;
 mod draw;
 pub mod places;
 mod plan;
+mod prediction;
 pub(crate) mod raw;
 pub(crate) mod read;
 pub mod reel;
@@ -60,6 +62,10 @@ pub struct Direction {
     /// The option that the text of a prediction treats as correct.
     pub(crate) right: Option<String>,
     pub play: Option<Play>,
+    /// Whether the step has no `subject`, so that it draws its rows only when "Show me" plays its question.
+    pub(crate) is_on_request: bool,
+    /// For such a question, the index of the step whose picture and highlights it uses.
+    pub lender: Option<usize>,
 }
 
 /// A free step, in which each try is a new run of the lesson's scenario.
@@ -175,7 +181,7 @@ impl Direction {
 
     /// Whether the step has a picture of its own.
     pub fn has_subject(&self) -> bool {
-        !self.subject.is_empty()
+        !self.subject.is_empty() && !self.is_on_request
     }
 
     /// Whether lines must run before the cluster is as the step's text describes it.
@@ -283,7 +289,8 @@ pub fn unchecked_claims(lesson: &Lesson) -> Vec<Diagnostic> {
     found
 }
 
-/// Returns the free steps of `lesson` that moving every knob to its far end solves. A built-in lesson may not have any.
+/// Returns the free steps of `lesson` that moving every knob to its far end solves.
+#[deprecated(since = "0.7.0", note = "a remedy may be free, so such a step is not a mistake")]
 pub fn trivial_free_steps(lesson: &Lesson) -> Vec<Diagnostic> {
     crate::check::knobs::trivial_free_steps(lesson)
 }

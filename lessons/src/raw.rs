@@ -174,6 +174,10 @@ pub(crate) struct RawStep {
     /// The rows of the picture, from top to bottom. If the first step has any, the lesson is directed.
     #[serde(default)]
     pub subject: Vec<Text>,
+    /// The rows in which **Show me** plays the step's `quiz`. They may use its values. The default is the `subject` of
+    /// the step with the most similar actions, without its cards.
+    #[serde(default)]
+    pub show_me: Vec<Text>,
     /// The offsets to mark: `committed:GROUP`, `position:CONSUMER`, `share-start:GROUP`, `high-watermark`,
     /// `last-stable-offset`, `log-start` or `log-end`. With `was:` before it, a pin that has moved also stays drawn
     /// where it was at the premise.
@@ -287,7 +291,7 @@ pub(crate) struct RawGoal {
     /// The condition under which the goal is met.
     pub is: Text,
     /// A condition on the cluster that, when true, means that the learner can no longer meet this goal in the current
-    /// attempt.
+    /// attempt. The paragraphs of the goal's section then say which event broke it, using `[live]` values.
     pub broken: Option<Text>,
     /// Accepted for earlier formats, and has no effect.
     pub offer: Option<Text>,

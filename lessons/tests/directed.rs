@@ -120,6 +120,7 @@ fn a_knob_needs_a_place_that_suits_its_values() {
 }
 
 #[test]
+#[expect(deprecated, reason = "a released function keeps working")]
 fn a_free_step_is_trivial_if_the_far_ends_of_its_knobs_solve_it() {
     let count = |knob| {
         let files = edited("first-record", r#"range = [0, 5], start = "5""#, knob);

@@ -137,7 +137,12 @@ impl Reader<'_> {
         }
         let mut rows = Vec::new();
         for (name, row) in &lesson.rows {
-            if !lesson.steps.iter().flat_map(|step| &step.subject).any(|it| it.get_ref() == name) {
+            if !lesson
+                .steps
+                .iter()
+                .flat_map(|step| step.subject.iter().chain(&step.show_me))
+                .any(|it| it.get_ref() == name)
+            {
                 self.report(self.lesson, &row.kind, format!("no step draws the row {name}"), "add it to a `subject`");
             }
             let key = format!("row.{name}");
@@ -230,10 +235,13 @@ impl Reader<'_> {
     ) -> Direction {
         let names = &variables(lesson, names, false);
         self.check_kind(step);
+        let drawn = if step.subject.is_empty() { &step.show_me } else { &step.subject };
         for row in &step.subject {
+            self.check_placeholders(self.lesson, row, names);
+        }
+        for row in drawn {
             let declared = lesson.rows.keys().map(String::as_str);
             self.check_prefix(row, row.get_ref(), &ROWS.into_iter().chain(declared).collect::<Vec<_>>());
-            self.check_placeholders(self.lesson, row, names);
             if let Some(scene) = row.get_ref().strip_prefix("scene:") {
                 self.check_prefix(row, scene, &SCENES);
             }
@@ -250,7 +258,7 @@ impl Reader<'_> {
         let options = if step.knobs.is_empty() { &step.options } else { &step.replies };
         let option = |it: &RawNamed| (it.name.get_ref().clone(), self.optional(&it.holds, names));
         let options = options.iter().map(option).collect();
-        let subject = texts(&step.subject);
+        let subject = texts(drawn);
         let done = step.done.as_ref().map(|done| waiting_lines(done.get_ref()));
         self.check_step_words(step);
         Direction {
@@ -266,6 +274,8 @@ impl Reader<'_> {
             callouts: step.callouts.iter().map(|callout| self.callout(callout, names)).collect(),
             options,
             right: self.right_option(step),
+            is_on_request: step.subject.is_empty(),
+            lender: None,
             play: (step.kind.get_ref() == "play").then(|| self.play(step, names)).flatten(),
         }
     }
@@ -309,6 +319,11 @@ impl Reader<'_> {
             (lacks_condition, "a prediction needs two or more options with `holds`", "add them"),
             (kind == "play" && step.knobs.is_empty(), "the free step has no knob", "write knob = [{ name = ... }]"),
             (kind == "play" && lacks_last_reply, "a try may get no reply", "end `reply` with one that has no `holds`"),
+            (
+                !step.show_me.is_empty() && (step.quiz.is_none() || !step.subject.is_empty()),
+                "`show_me` needs a step with a `quiz` and no `subject`",
+                "remove it",
+            ),
             (scenes > 1, "a picture has at most one scene", "draw the other in a step of its own"),
             (is_undirected, "a directed step has no highlight, diagram or offer", "draw them as rows and callouts"),
         ];

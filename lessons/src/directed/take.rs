@@ -66,7 +66,7 @@ pub fn takes_up_to(lesson: &Lesson, step: usize, takes: &mut Vec<Rc<Take>>) -> R
 }
 
 impl Moment {
-    fn at_start(lesson: &Lesson, scenario: &str) -> Result<(Self, Rc<ClusterView>), String> {
+    pub(super) fn at_start(lesson: &Lesson, scenario: &str) -> Result<(Self, Rc<ClusterView>), String> {
         let mut world = World::new(Scenario::parse(scenario)?, lesson.seed);
         world.set_checking(false);
         world.run_until(lesson.begins_at);
@@ -143,6 +143,19 @@ impl Take {
         for line in &direction.lines {
             moment.perform(lesson, line)?;
         }
+        Ok(Self::between(lesson, opening, premise, moment, begin))
+    }
+
+    /// Plans and judges the run from `premise` to `moment`.
+    pub(super) fn between(
+        lesson: &Lesson,
+        mut opening: Opening,
+        premise: Moment,
+        mut moment: Moment,
+        begin: Rc<ClusterView>,
+    ) -> Self {
+        let step = opening.step;
+        let direction = opening.direction(lesson);
         moment.progress.observe(lesson, &moment.world.view(), []);
         if direction.subject.iter().any(|row| row.starts_with(system::ROW)) {
             opening.system = SystemHistory::until(&moment);
@@ -152,7 +165,7 @@ impl Take {
         }
         let plan = Plan::new(lesson, opening, &moment.progress);
         let outcome = Outcome::of(lesson, direction, &moment.progress);
-        Ok(Self { step, begin, premise, ending: moment, plan, outcome })
+        Self { step, begin, premise, ending: moment, plan, outcome }
     }
 
     pub fn starts_at(&self) -> Time {

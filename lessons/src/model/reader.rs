@@ -189,6 +189,7 @@ impl<'a> Reader<'a> {
             self.troubles.push(source.at_line(1, "the lesson has no picture and no goal", cure));
         }
         scripts.extend((has_scenes && !raw.is_incident).then(|| scenes::walk(&steps)));
+        directed::closing::lend_pictures(&mut steps, &templates);
         let former = self.former(raw.former.as_ref(), &steps);
         // An unlisted lesson comes after the course, so that its pictures may use every term.
         let (number, module) =

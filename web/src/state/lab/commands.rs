@@ -366,14 +366,11 @@ impl Lab {
         });
     }
 
-    /// Handles "Show me" in a quiz: copies the simulation, performs the actions that the current question asks about on
-    /// the copy, and starts playback.
-    pub fn show_me(&self) {
-        self.try_change(State::demonstrate);
-    }
-
     /// Jumps to the end of the outcome that is being played.
     pub(crate) fn skip_demonstration(&self) {
+        if self.read(|state| state.course.as_ref().is_some_and(Course::is_showing_take)) {
+            return self.scrub_step(1.0);
+        }
         self.change(|state| {
             state.course.iter().for_each(|course| course.skip_demonstration(&mut state.backend));
             state.playback.pause();

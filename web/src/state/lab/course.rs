@@ -333,8 +333,8 @@ impl Course {
     /// Updates the lesson's progress from the cluster's events since the last call, and checks that the question on
     /// screen still applies. `playing` is whether playback is running.
     pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
+        self.follow_demonstration(backend, view);
         if self.back_to.is_some() {
-            self.follow_demonstration(backend, view);
             return self.observe_demonstration(backend, view);
         }
         self.aside = None;
@@ -427,7 +427,7 @@ impl Course {
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
             about: self.demonstrated_partition().or_else(|| progress.about(lesson)),
             variables,
-            showing: self.back_to.is_some(),
+            showing: self.back_to.is_some() || self.is_showing_take(),
             alert: self.alert.clone(),
             directed: self.directed_view().map(Rc::new),
         }

@@ -1,7 +1,11 @@
 //! Plays the outcome of a question on a branch of its own: after Lock in, before the verdict, and again for "Show me".
 
 use lab_common::id::TopicPartition;
-use lab_lessons::{Change, Changes, Inline, Part, directed::picture::Tone, inline, interview};
+use lab_lessons::{
+    Change, Changes, Inline, Part,
+    directed::{Take, picture::Tone},
+    inline, interview,
+};
 use lab_runtime::{machine::Time, view::ClusterView};
 
 use super::{
@@ -9,7 +13,7 @@ use super::{
     course::{Course, current},
     question::{ActiveQuestion, perform},
 };
-use crate::state::backend::Backend;
+use crate::state::{backend::Backend, model::application::with_labels};
 
 /// The most screen time in which the clock runs through a demonstration. Its decisions hold the clock as usual.
 const RUNNING_MS: u64 = 6000;
@@ -30,6 +34,14 @@ pub(crate) struct Watch {
     pub changes: Vec<Change>,
     pub percent: u64,
     pub is_over: bool,
+}
+
+impl Demonstration {
+    pub(super) fn of_take(take: &Take, about: Option<TopicPartition>) -> Self {
+        let mut changes = Changes::since(take.starts_at(), about);
+        changes.observe(take.ending.world.events_since(take.premise.progress.evidence.seen() as usize));
+        Self { from: take.starts_at(), to: take.ends_at(), changes, is_over: false }
+    }
 }
 
 impl ActiveQuestion {
@@ -121,11 +133,16 @@ impl Course {
     }
 
     pub(super) fn follow_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
+        let is_moving = self.is_showing_take() && self.is_in_reel();
         let (Some(it), Some(active)) = (&mut self.demonstration, &mut self.active) else { return };
         if !it.is_over {
-            it.is_over = backend.now() >= it.to;
+            it.is_over = backend.now() >= it.to && !is_moving;
             let percent = 100 * backend.now().ms_since(it.from) / it.to.ms_since(it.from).max(1);
-            active.watch = Some(Watch { changes: it.changes.list(view, MAX_CHANGES), percent, is_over: it.is_over });
+            let mut changes = it.changes.list(view, MAX_CHANGES);
+            for change in &mut changes {
+                change.text = with_labels(&change.text, view, &self.lesson);
+            }
+            active.watch = Some(Watch { changes, percent, is_over: it.is_over });
         }
     }
 

@@ -1,6 +1,7 @@
 //! The steps of a directed lesson. In the simulator each step is a [`Take`], which replaces the cluster when the step
 //! opens, so nothing that the learner did before can spoil it. On a live cluster, `steps.rs` runs the lines instead.
 
+mod closing;
 mod live;
 mod playing;
 mod tries;
@@ -45,6 +46,8 @@ pub(super) struct Director {
 struct Shown {
     take: Rc<Take>,
     phase: StepPhase,
+    /// The plan that is drawn instead of the take's until a prediction starts.
+    undecided: Option<Plan>,
     premise: Rc<Picture>,
     ending: Rc<Picture>,
     /// Whether the cluster has left the take, through Inspect or `window.lab`.
@@ -170,6 +173,7 @@ impl Course {
 
         directed::takes_up_to(&lesson, step, &mut director.takes)?;
         let take = director.takes.iter().rfind(|take| take.step <= step).ok_or("the step has no picture")?.clone();
+        let take = Take::before_question(&lesson, step, &director.takes).unwrap_or(take);
         let has_played = !self.is_step_open() || left_at == Some(take.ends_at());
         let is_over = has_played || take.step < step || take.starts_at() == take.ends_at();
         self.show(backend, take, if is_over { StepPhase::Done } else { StepPhase::Ready });
@@ -183,12 +187,22 @@ impl Course {
         let moment = if phase == StepPhase::Done { &take.ending } else { &take.premise };
         backend.seek(moment.world.now());
         self.replace_run(&take.begin, &moment.progress);
-        let premise = Rc::new(take.plan.draw(&self.lesson, &take.premise.progress, false));
-        let ending = Rc::new(take.plan.draw(&self.lesson, &take.ending.progress, true));
+
+        let is_undecided = phase == StepPhase::Ready && self.direction().is_some_and(Direction::is_prediction);
+        let undecided = is_undecided.then(|| take.waiting_plan(&self.lesson));
+        let premise =
+            Rc::new(undecided.as_ref().unwrap_or(&take.plan).draw(&self.lesson, &take.premise.progress, false));
+        let ending = if is_undecided {
+            premise.clone()
+        } else {
+            Rc::new(take.plan.draw(&self.lesson, &take.ending.progress, true))
+        };
+
         if let Some(director) = &mut self.director {
             let before = director.shown.take().filter(|shown| Rc::ptr_eq(&shown.take, &take));
             let reel = before.map(|shown| shown.reel).unwrap_or_default();
-            director.shown = Some(Shown { take, phase, premise, ending, is_altered: false, reel, screen: None });
+            director.shown =
+                Some(Shown { take, phase, undecided, premise, ending, is_altered: false, reel, screen: None });
         }
     }
 
@@ -227,7 +241,7 @@ impl Course {
     pub(super) fn directed_view(&self) -> Option<DirectedView> {
         // A step that highlights a part of the scene, such as the schema editor, shows that scene.
         let has_tool = !self.scene_step().highlight.is_empty() && !self.direction().is_some_and(Direction::has_subject);
-        let has_scene = self.back_to.is_some() || has_tool;
+        let has_scene = self.back_to.is_some() || has_tool && !self.is_showing_take();
         let director = self.director.as_ref().filter(|_| !has_scene)?;
         let mut view = match &director.shown {
             Some(shown) => self.take_view(shown),
@@ -267,9 +281,15 @@ impl Course {
             is_borrowed: take.step != self.progress.step,
             is_altered: shown.is_altered,
             outcome: (shown.phase == StepPhase::Done).then(|| take.outcome.clone()),
-            span: Some((take.starts_at(), take.ends_at())),
+            span: Some((take.starts_at(), shown.plan().ends_at)),
             ..view
         }
+    }
+}
+
+impl Shown {
+    fn plan(&self) -> &Plan {
+        self.undecided.as_ref().unwrap_or(&self.take.plan)
     }
 }
 
@@ -333,6 +353,14 @@ impl Lab {
             return self.run_step();
         }
         self.try_change(|state| state.redirect(|course, backend| Ok(course.start_take(backend))));
+    }
+
+    /// Plays the outcome of the question on screen.
+    pub fn show_me(&self) {
+        self.try_change(|state| match state.course.as_ref().is_some_and(Course::has_question_take) {
+            true => state.redirect(Course::show_question),
+            false => state.demonstrate(),
+        });
     }
 
     /// Returns the cluster to the step's own run, after the learner has changed it.

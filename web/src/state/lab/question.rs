@@ -113,7 +113,7 @@ impl ActiveQuestion {
 impl Course {
     /// Returns the random seed used to generate the current quiz question. It is derived from the simulation's seed and
     /// the number of questions asked so far.
-    fn seed(&self, backend: &Backend) -> u64 {
+    pub(super) fn seed(&self, backend: &Backend) -> u64 {
         backend.seed().unwrap_or_default().wrapping_mul(31).wrapping_add(self.count)
     }
 

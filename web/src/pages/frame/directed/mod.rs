@@ -72,7 +72,8 @@ pub(super) fn Stage(props: &StageProps) -> Html {
     let quiet: Vec<(String, String)> = quiet.collect();
     let about = course.about.clone().unwrap_or_default();
     // The highlights choose what a scene draws, so a borrowed picture keeps those of its own step.
-    let parts = lesson.steps[directed::pictured_step(&lesson, course.step)].scene.iter().flat_map(|it| &it.highlight);
+    let pictured = direction.lender.unwrap_or_else(|| directed::pictured_step(&lesson, course.step));
+    let parts = lesson.steps[pictured].scene.iter().flat_map(|it| &it.highlight);
     let highlights: Vec<Part> = parts.map(|part| Part::parse(&view.variables.fill(part))).collect();
     let scene = scene_row(snapshot, picture, &about, &highlights, props.pointed.as_ref());
     let has_knobs = direction.play.is_some() && !view.is_borrowed;
@@ -89,7 +90,7 @@ pub(super) fn Stage(props: &StageProps) -> Html {
         <>
             <div class="hide"><HealthLine snapshot={snapshot.clone()} focus={about} /></div>
             <WholeMirror snapshot={snapshot.clone()} />
-            if own(&lesson, course).is_some() {
+            if own(&lesson, course).is_some() || course.showing {
                 <MovingPicture key={course.step} {picture} surroundings={view.surroundings.clone()} />
                 <scrubber::Scrubber key="scrubber" snapshot={snapshot.clone()} view={view.clone()} is_covered={props.is_covered} />
             } else if let Some(success) = drawn_success(view) {

@@ -98,7 +98,7 @@ impl Course {
         let take = &shown.take;
         let now = self.progress.evidence.view().at;
         let has_started = shown.phase != StepPhase::Ready;
-        let mut picture = take.plan.draw(lesson, &self.progress, has_started);
+        let mut picture = shown.plan().draw(lesson, &self.progress, has_started);
         let mut position = Position { share: f64::from(u8::from(has_started)), ..Position::default() };
 
         // The ending needs no reel, so that the result of a try appears quickly.
