@@ -85,6 +85,13 @@ impl Progress {
         Some(self.variables(lesson).fill_known_sentences(text)).filter(|text| !text.is_empty())
     }
 
+    /// Returns the lesson's account of the event that broke the goal that [`Self::unmet`] names.
+    pub fn breach(&self, lesson: &Lesson) -> Option<String> {
+        let goal = self.goals(lesson).into_iter().find(|goal| goal.broken && !goal.met)?;
+        let text = lesson.words.paragraphs(&format!("goal.{}", goal.name)).join(" ");
+        Some(self.variables(lesson).fill_known_sentences(&text)).filter(|text| !text.is_empty())
+    }
+
     /// Whether a goal's `broken` condition says that it can no longer be met.
     pub fn has_missed_goal(&self, lesson: &Lesson) -> bool {
         !self.passed && self.goals(lesson).iter().any(|goal| goal.broken && !goal.met)

@@ -7,7 +7,7 @@ use lab_sim::{
 };
 
 use super::{
-    Check,
+    Check, Rules,
     moments::{Moment, Moments},
 };
 use crate::{
@@ -92,6 +92,11 @@ impl Check<'_> {
         if let Some(goal) = goals.iter().find(|goal| goal.broken && (goal.met || script.fails.is_none())) {
             let problem = format!("goal {} is marked as broken although it can be met", goal.name);
             self.report(&key, &on, problem, "narrow its `broken` condition");
+        }
+        let must_explain = self.rules == Rules::Course && lesson.boss && progress.has_missed_goal(lesson);
+        if must_explain && progress.breach(lesson).is_none() {
+            let problem = "a goal is broken, but no sentence says by which event";
+            self.report(&key, &on, problem, "write one under the goal's heading, with [live] values");
         }
         match (&script.fails, unmet.first()) {
             (None, None) if !crate::directed::is_directed(lesson) => {

@@ -18,7 +18,8 @@ impl UnshownSentences {
             directed::is_directed(lesson) && ["step.", "row.", "picture"].iter().any(|it| key.starts_with(it))
         };
         let texts = words.keys().filter(|key| !key.starts_with("quiz.") && !is_directed(key)).flat_map(|key| {
-            let texts = words.paragraphs(key).iter().chain(words.items(key));
+            // A goal's paragraphs are shown only once it is broken, which no right script does.
+            let texts = words.paragraphs(key).iter().filter(|_| !key.starts_with("goal.")).chain(words.items(key));
             texts.flat_map(|text| sentences(text)).map(move |sentence| (key.to_owned(), sentence.to_owned()))
         });
         Self(texts.collect())

@@ -69,6 +69,12 @@ async fn walk(first: usize) {
                 found.extend(motion_faults(&page, &place).await);
             }
             found.extend(faults(&page, &format!("{place}, at its end"), LAYOUT).await);
+            if directed::of(step).is_some_and(|direction| direction.lender.is_some()) {
+                page.press_button("Show me").await;
+                page.until("the lesson's picture", "!!document.querySelector('.dr-stage .dr-row')", |it| it == true)
+                    .await;
+                found.extend(faults(&page, &format!("{place}, after Show me"), LAYOUT).await);
+            }
             learner.next(index).await;
         }
         page.find("heading", "Lesson complete").await;
@@ -91,14 +97,32 @@ async fn the_other_directed_lessons_fit_every_window() {
 }
 
 #[tokio::test]
-async fn every_button_of_an_incident_can_be_hit() {
+async fn an_incident_keeps_its_task_in_view_and_its_diagnosis_hidden() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), 1280, 720).await;
     let mut found = Vec::new();
     for incident in lessons().into_iter().filter(|lesson| lesson.boss) {
         page.goto(&server.url(&format!("/#lesson={}", incident.name))).await;
-        Learner::begin(&page, &incident.name, 1280).await;
-        found.extend(faults(&page, &incident.name, &[BUTTONS]).await);
+        let learner = Learner::begin(&page, &incident.name, 1280).await;
+        let clients = Vec::from_iter(incident.labels.keys().filter(|key| key.starts_with(char::is_uppercase)));
+        let frame = format!("() => ({})({clients:?})", include_str!("incident.js"));
+        found.extend(faults(&page, &incident.name, &[BUTTONS, &frame]).await);
+
+        // The incident with the most offers, and one in which harmless events precede the one that breaks a goal.
+        let progress = learner.progress().await;
+        let (button, cause) = match incident.name.as_str() {
+            "incident-access" => ("Allow checkout All on orders", "created the ACL allow User:checkout all"),
+            "incident-saga" if progress.fact("ships_twice").is_some_and(|it| it.is_true()) => {
+                ("Start application T1", "ana into parcels")
+            }
+            "incident-saga" => ("Start application T1", "bob into refunds"),
+            _ => continue,
+        };
+        set_speed(&page, 16.0).await;
+        page.press_button(button).await;
+        let reply = "document.querySelector('.ls-reply.is-wrong')?.innerText ?? ''";
+        page.run_until(cause, reply, |text| text.as_str().is_some_and(|it| it.contains(cause))).await;
+        found.extend(faults(&page, &format!("{}, after a move", incident.name), &[&frame]).await);
     }
     assert!(found.is_empty(), "{}", found.join("\n"));
     page.close().await;

@@ -171,8 +171,7 @@ async fn the_chosen_path_decides_what_comes_next() {
 async fn a_stalled_group_is_not_shown_as_healthy() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=incident-lag"), 1440, 900).await;
-    let health = "document.querySelector('[aria-label=\"Cluster health\"]').innerText";
-    assert_eq!(page.eval(health).await, "Brokers are healthy.");
-    page.run_until("the stall", health, |text| text == "Group billing is stalled.").await;
+    let status = "document.querySelector('.cl-picture [data-lag-status]')?.innerText ?? ''";
+    page.run_until("the stall", status, |text| text == "stalled").await;
     page.close().await;
 }

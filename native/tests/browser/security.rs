@@ -41,9 +41,9 @@ async fn the_security_incident_is_solved_on_a_phone() {
     let page = Page::open(&server.url("/#lesson=incident-access"), 390, 844).await;
     let learner = Learner::begin(&page, "incident-access", 390).await;
     let is_topic = learner.progress().await.fact("resource").expect("a fact").to_string() == "topic";
-    assert!(page.text(".sc-passage[aria-label='Producer P1']").await.contains("SaslAuthenticationException"));
+    assert!(page.text(".sc-passage[aria-label=Checkout]").await.contains("SaslAuthenticationException"));
     let missing = if is_topic { "TopicAuthorizationException" } else { "GroupAuthorizationException" };
-    assert!(page.text(".sc-passage[aria-label='Consumer A']").await.contains(missing));
+    assert!(page.text(".sc-passage[aria-label=Billing]").await.contains(missing));
     page.screenshot("security-incident").await;
     assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 

@@ -154,6 +154,12 @@ pub(crate) fn focus(selector: &str) {
     found.and_then(|it| it.dyn_into::<HtmlElement>().ok()).into_iter().for_each(|it| drop(it.focus()));
 }
 
+/// Scrolls to an incident's goals and offers, which on a phone are below the picture.
+fn show_task() {
+    focus(".ls-task");
+    gloo::utils::document().active_element().iter().for_each(|task| task.scroll_into_view_with_bool(false));
+}
+
 /// Restarts the current lesson by deleting the learner's saved position in it and reloading the page.
 pub(super) fn restart(lab: &Lab) {
     lab.lesson().iter().for_each(|lesson| SavedPosition::remove(&lesson.name));
@@ -193,7 +199,11 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
         html! { <button class="ui-quiet" aria-label={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /><span>{ label }</span></button> }
     };
     let watch = course.active.as_ref().and_then(|active| active.watch.as_ref());
+    let has_task = course.is_incident && !props.is_summary;
     let help = match () {
+        () if has_task => {
+            quiet("todo", if course.scene.offers.is_empty() { "Goals" } else { "Actions" }, Box::new(|_| show_task()))
+        }
         () if watch.is_some_and(|watch| !watch.is_over) => {
             quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration))
         }
@@ -215,11 +225,13 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     });
     html! {
         <div class="ls-action">
-            <p class={classes!("ls-instruction", class)} role="status">if let Some(line) = line { <Glyph name={glyph} /><span>{ filled(&line) }</span> }</p>
-            <div class="ls-moves">
-                { course.scene.reply.as_ref().filter(|_| !props.is_summary).map(|it| reply(&lab, it)) }
-                if !course.is_incident && verdict != Some(Verdict::Lost) { { offers(&lab, course) } }
-            </div>
+            if !has_task {
+                <p class={classes!("ls-instruction", class)} role="status">if let Some(line) = line { <Glyph name={glyph} /><span>{ filled(&line) }</span> }</p>
+                <div class="ls-moves">
+                    { course.scene.reply.as_ref().filter(|_| !props.is_summary).map(|it| reply(&lab, it)) }
+                    if !course.is_incident && verdict != Some(Verdict::Lost) { { offers(&lab, course) } }
+                </div>
+            }
             <button class="ui-button is-primary" ref={button} {onclick} aria-disabled={matches!(primary, Primary::Wait(_)).then_some("true")}>{ primary.content() }</button>
             <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.go_to_step(step - 1))) } }</span>
             <span class="ls-help">{ help }</span>

@@ -7,6 +7,7 @@ pub(crate) mod directed;
 mod earlier;
 mod evidence;
 pub(crate) mod exercise;
+mod incident;
 pub(crate) mod inspect;
 mod navigation;
 mod pane;
@@ -64,6 +65,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     let layout = match lab.lesson().and_then(|lesson| directed::own(&lesson, course)) {
         Some(_) => Some("is-directed"),
         None if course.is_incident => Some("is-incident"),
+        None if is_directed && course.showing => Some("is-shown"),
         None if is_directed && course.directed.as_deref().and_then(directed::drawn_success).is_some() => {
             Some("is-closing is-text-first")
         }

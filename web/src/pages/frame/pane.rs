@@ -7,9 +7,9 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::{
-    action::{ActionBar, offers, restart},
+    action::{ActionBar, restart},
     alert::AlertForm,
-    directed, evidence, navigation,
+    directed, evidence, incident, navigation,
     prose::Prose,
     snippet::snippet,
     summary::Summary,
@@ -63,6 +63,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     let own = directed::own(&lesson, course);
     let is_new =
         course.step == 0 && course.directed.as_ref().map_or(course.scene.phase, |it| it.phase) == StepPhase::Ready;
+    let has_task = course.is_incident && !is_summary;
     let has_tools = !is_summary && !course.showing;
     html! {
         <aside class="ls-pane" aria-label="Lesson">
@@ -80,11 +81,11 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                 } else {
                     { step(&lesson, course, props.pointed.as_ref()) }
                     { props.side.clone() }
-                    if course.is_incident { { offers(&lab, course) } }
                 }
-                { goals(&lesson, course, course.scene.is_free && !is_summary || is_summary && !course.passed) }
+                if !has_task { { goals(&lesson, course, course.scene.is_free && !is_summary || is_summary && !course.passed) } }
                 if has_tools { { more(&lab, course, is_new && *can_test_out) } }
             </div>
+            if has_task { { incident::task(&lab, &lesson, course) } }
             if let Some(view) = course.directed.clone().filter(|_| own.is_some()) {
                 <directed::Ask step={course.step} {view} />
             } else {
@@ -170,7 +171,7 @@ fn more(lab: &Lab, course: &CourseView, can_test_out: bool) -> Html {
 
 /// Renders the checklist of the lesson's goals and whether each is met. If `is_shown` is false, the list is present
 /// only for screen readers.
-fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
+pub(super) fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
         let key = format!("goal.{}", goal.name);
         let label = filled(&course.variables.fill(lesson.words.heading(&key)));
@@ -184,7 +185,7 @@ fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
         html! {
             <li key={goal.name.clone()} data-met={goal.met.to_string()} class={is_missed.then_some("is-missed")}>
                 <Glyph name={if is_missed { "alert" } else { glyph }} />
-                <span>{ label }if is_missed { <b>{ " Missed in this run. Replay the step to try again." }</b> } else { <span class="hide">{ state }</span> }{ for hints }</span>
+                <span>{ label }if is_missed { <b>{ " Missed in this run." }</b> } else { <span class="hide">{ state }</span> }{ for hints }</span>
             </li>
         }
     };

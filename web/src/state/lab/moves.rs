@@ -48,7 +48,7 @@ struct Move {
 #[derive(Clone, PartialEq)]
 pub(crate) struct MoveReply {
     pub changes: Vec<String>,
-    /// The lesson's explanation of a wrong offer.
+    /// The lesson's explanation of a wrong offer, or of the event that broke a goal.
     pub why: Option<String>,
     pub unmet: Option<String>,
     pub offer: Option<usize>,
@@ -230,10 +230,15 @@ impl Course {
             _ => Verdict::Open,
         };
         let view = self.progress.evidence.view();
-        let changes = latest.map(|it| it.changes.effects(view, MAX_CHANGES, it.sends)).unwrap_or_default();
+        // The latest move's other effects would read as the cause of the failure.
+        let breach = self.progress.breach(&self.lesson).filter(|_| is_lost);
+        let changes = latest
+            .filter(|_| breach.is_none())
+            .map(|it| it.changes.effects(view, MAX_CHANGES, it.sends))
+            .unwrap_or_default();
         Some(MoveReply {
             changes: changes.iter().map(|change| application::with_labels(&change.text, view, &self.lesson)).collect(),
-            why: why.filter(|_| is_reviewed).map(|text| variables.fill_known_sentences(text)),
+            why: breach.or_else(|| why.filter(|_| is_reviewed).map(|text| variables.fill_known_sentences(text))),
             unmet: self.moves.obstacle.clone().filter(|_| is_lost).or_else(|| self.progress.unmet(&self.lesson)),
             offer: latest.filter(|it| it.step == self.progress.step).and_then(|it| it.offer),
             verdict,

@@ -11,6 +11,7 @@ use lab_picture::{
 use lab_runtime::machine::Time;
 
 use super::{Lab, QuizStage, Snapshot};
+use crate::state::model::application::with_labels;
 
 /// The time for which the result of a vote stays in the quorum's scene.
 const VOTE_RESULT_MS: u64 = 4000;
@@ -72,6 +73,12 @@ impl Lab {
         let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
         let is_giveaway = |opening: &Step| is_exercise && opening.event.is_none() && opening.tone == Tone::Bad;
         narratives.retain(|narrative| narrative.steps.first().is_some_and(|opening| !is_giveaway(opening)));
+
+        if let Some(lesson) = self.lesson() {
+            for step in narratives.iter_mut().flat_map(|narrative| &mut narrative.steps) {
+                step.text = with_labels(&step.text, &snapshot.view, &lesson);
+            }
+        }
 
         let hidden_at = snapshot.mystery.as_ref().map(|mystery| mystery.at);
         let is_staged = |step: &Step| {

@@ -55,12 +55,27 @@ pub(crate) fn contents(external: &ExternalView) -> Vec<String> {
     tables.chain(queues).chain(registry).collect()
 }
 
-/// Replaces the name of each service in `text`, such as "application T4", with the label that `lesson` gives it.
+/// Replaces the name of each client in `text`, such as "application T4" or "T4", with the label that `lesson` gives it.
 pub(crate) fn with_labels(text: &str, view: &ClusterView, lesson: &Lesson) -> String {
-    let names = view.applications().filter(|it| it.service().is_some()).map(|it| &it.consumer.name);
-    names.filter_map(|name| Some((name, lesson.labels.get(name)?))).fold(text.into(), |text, (name, label)| {
-        text.replace(&format!("application {name}"), label).replace(&format!("Application {name}"), label)
-    })
+    const KINDS: [&str; 4] = ["application ", "consumer ", "producer ", "client "];
+    let is_break = |letter: char| !letter.is_alphanumeric() && letter != '-';
+    let is_client = |name: &str| view.clients.iter().any(|client| client.who().name == name);
+
+    let mut result: Vec<&str> = Vec::new();
+    let mut words = text.split_inclusive(is_break).peekable();
+    while let Some(word) = words.next() {
+        let name = word.trim_end_matches(is_break);
+        let is_first = result.last().is_none_or(|before| *before == " ");
+        let is_article = word == "A " && is_first && !matches!(words.peek(), Some(&("joined " | "left ")));
+        match lesson.labels.get(name).filter(|_| is_client(name) && !is_article) {
+            Some(label) => {
+                result.pop_if(|before| KINDS.iter().any(|kind| before.eq_ignore_ascii_case(kind)));
+                result.extend([label.as_str(), &word[name.len()..]]);
+            }
+            None => result.push(word),
+        }
+    }
+    result.concat()
 }
 
 #[cfg(test)]

@@ -103,7 +103,7 @@ impl Cx<'_> {
         let tone = marks::process_state(member.process).map_or(Tone::Plain, |(_, tone)| tone);
         let party = Party {
             part: format!("consumer:{}", member.name),
-            name: format!("Consumer {}", member.name),
+            name: self.title(&member.name, &format!("Consumer {}", member.name)),
             state: String::new(),
             tone,
         };
@@ -165,7 +165,10 @@ impl Cx<'_> {
 
         let queue = |(group, it): (&Group, &PartitionProgress)| {
             let owner = group.members.iter().find(|member| member.shares.contains(it));
-            let owner = owner.map_or_else(|| "No consumer".to_owned(), |member| format!("Read by {}", member.name));
+            let owner = owner.map_or_else(
+                || "No consumer".to_owned(),
+                |member| format!("Read by {}", self.title(&member.name, &member.name)),
+            );
             let owner = if self.groups.len() > 1 { format!("{owner} in {}", group.id) } else { owner };
             html! {
                 <div class="dr-queue" data-part={format!("partition:{}", it.partition)} data-place={Place::Partition(it.partition.clone()).to_string()} onclick={self.on_open(&it.partition)}>
@@ -206,7 +209,7 @@ impl Cx<'_> {
         let part = format!("consumer:{}", consumer.name);
         let party = Party {
             part: part.clone(),
-            name: format!("Consumer {}", consumer.name),
+            name: self.title(&consumer.name, &format!("Consumer {}", consumer.name)),
             state: String::new(),
             tone: Tone::Absent,
         };

@@ -15,9 +15,6 @@ use crate::{
     },
 };
 
-/// The answer to "Why?" while finding it is the exercise.
-const IN_INCIDENT: &str = "Finding the cause is your task in this incident. Inspect the cluster, or ask for a hint.";
-
 #[derive(Properties, PartialEq)]
 pub(crate) struct HealthLineProps {
     pub snapshot: Rc<Snapshot>,
@@ -42,6 +39,11 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     let snapshot = &props.snapshot;
     let lab = use_lab();
     let is_why_open = use_state_eq(|| false);
+    // In an incident, even the symptom's name would tell the learner where to look.
+    if snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed) {
+        return Html::default();
+    }
+
     // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster. And it
     // would answer some questions of a quiz.
     let has_question = snapshot.quiz.as_ref().is_some_and(|quiz| quiz.stage == QuizStage::Open);
@@ -59,12 +61,8 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         health.cause = error.strip_suffix('.').unwrap_or(error).into();
     }
 
-    // In an incident, finding the cause is the exercise.
-    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
-    let mut explanation = is_why_open.then(|| match is_exercise {
-        true => IN_INCIDENT.to_owned(),
-        false => lab.history(|history| diagnosis.why(&snapshot.view, history.until(snapshot.now))),
-    });
+    let mut explanation =
+        is_why_open.then(|| lab.history(|history| diagnosis.why(&snapshot.view, history.until(snapshot.now))));
     if let Some(lesson) = lab.lesson() {
         for text in [&mut health.symptom, &mut health.cause].into_iter().chain(explanation.as_mut()) {
             *text = model::application::with_labels(text, &snapshot.view, &lesson);
@@ -77,10 +75,6 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         Level::Degraded => ("is-degraded", "info"),
         Level::Outage => ("is-outage", "alert"),
     };
-    if is_exercise && health.level == Level::Healthy {
-        // A client can fail without any sign that these checks detect.
-        health.symptom = "Brokers are healthy".into();
-    }
     let note = props.note.as_ref().filter(|_| health.level == Level::Healthy).or(event);
     let expanded = explanation.is_some().to_string();
     let toggle = Callback::from(move |_: MouseEvent| is_why_open.set(!*is_why_open));
@@ -89,12 +83,12 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             <div class={classes!("ui-health", class)}>
                 <Glyph name={glyph} />
                 <p role="status" aria-label="Cluster health">
-                    if is_exercise || note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
+                    if note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
                         <b>{ format!("{}:", health.symptom) }</b>{ format!(" {}.", health.cause) }
                     }
                     // These change many times a second, which a screen reader must not announce.
                     <span aria-hidden="true">
-                        if let Some((next, ms)) = health.countdown.filter(|_| !is_exercise) { { format!(" {next} in {}.", pace::tenths(ms)) } }
+                        if let Some((next, ms)) = health.countdown { { format!(" {next} in {}.", pace::tenths(ms)) } }
                         if let Some(note) = note { { format!(" {note}") } }
                     </span>
                 </p>

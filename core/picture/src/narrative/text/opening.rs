@@ -146,6 +146,9 @@ impl Telling<'_> {
                 }
                 _ => format!("sent an admin request: {line}"),
             },
+            EventKind::Pipeline(PipelineEvent::Configured { key, .. }) if key == "steps" => {
+                format!("deployed new code to {}", name(&action.node))
+            }
             EventKind::Pipeline(PipelineEvent::Configured { key, value }) => {
                 format!("set {key}={value} on {}", name(&action.node))
             }

@@ -1,0 +1,23 @@
+//! The task of an incident, which stays in view while its report scrolls: the reply to a move, the goals and the offers.
+
+use lab_lessons::Lesson;
+use yew::prelude::*;
+
+use super::{action::offers, pane::goals, reply::reply};
+use crate::{
+    state::lab::{CourseView, Lab},
+    views::widgets::text::filled,
+};
+
+pub(super) fn task(lab: &Lab, lesson: &Lesson, course: &CourseView) -> Html {
+    let step = lesson.steps.get(course.step);
+    let instruction = step.and_then(|step| lesson.words.label(&format!("step.{}", step.name), "instruction"));
+    html! {
+        <section class="ls-task" aria-label="Task" tabindex="-1">
+            { course.scene.reply.as_ref().map(|it| reply(lab, it)) }
+            <p>{ instruction.map(|text| filled(&course.variables.fill_known_sentences(text))) }</p>
+            { goals(lesson, course, true) }
+            { offers(lab, course) }
+        </section>
+    }
+}
