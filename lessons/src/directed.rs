@@ -2,11 +2,13 @@
 //! declaration and from the cluster's events up to the playback position.
 //!
 //! `raw` and `read` load the declaration, which is in this file. `take` simulates a step in advance, `plan` derives
-//! from its ending what to draw, and `draw` fills the rows of a `picture`. `surroundings` joins the rows with wires,
-//! and `reel` sets them in motion. The page turns that into HTML.
+//! from its ending what to draw, and `draw` fills the rows of a `picture`. `wiring` joins them to each other and to
+//! the rest of the `cast`, which gives their `surroundings`, and `reel` sets them in motion.
+//! The page turns that into HTML.
 //!
 //! Only the page uses this module, so its names may change between releases.
 
+mod cast;
 pub(crate) mod closing;
 mod draw;
 pub mod places;
@@ -20,6 +22,7 @@ mod system;
 mod take;
 mod text;
 mod traffic;
+mod wiring;
 
 use lab_sim::goal::{Expr, Value};
 
@@ -28,7 +31,7 @@ pub use lab_picture::{marks, rows as picture};
 use self::picture::Tone;
 pub use self::{
     plan::{Opening, Plan},
-    surroundings::{Link, LinkKind, Miniature, Overview, Surroundings},
+    surroundings::{Actor, Leg, Link, LinkKind, Surroundings},
     take::{Outcome, Take, takes_up_to},
     text::{Captions, fields, named_values},
 };

@@ -52,6 +52,11 @@ impl Flight {
         Self { transfer, from, to, via: None, is_pulse: false }
     }
 
+    /// Whether both its ends are in one row of a step's picture, which then has the wire.
+    pub fn is_within_row(&self) -> bool {
+        matches!(&self.from, Place::Row(row, _) if self.to.spot_in(row).is_some())
+    }
+
     /// Returns the flight of `transfer` between the places that its sender and its receiver have on the map.
     pub fn on_map(transfer: Transfer) -> Self {
         let [from, to] = transfer.channel.ends(transfer.partition.as_ref(), transfer.sender, transfer.receiver);

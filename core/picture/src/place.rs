@@ -26,8 +26,8 @@ pub enum Place {
     Replica(TopicPartition, NodeId),
     /// A partition that is drawn without its replicas.
     Partition(TopicPartition),
-    /// The line above a step's rows that has the rest of the cluster.
-    Overview,
+    /// A place in the line above a step's rows that is not one process, by its name.
+    Above(&'static str),
     /// A place in the row of a step's picture that has this ID.
     Row(String, Spot),
     /// A part of a scene, by the name under which lessons highlight it.
@@ -74,7 +74,7 @@ impl fmt::Display for Place {
             Self::OtherProducers => f.write_str("other-producers"),
             Self::OtherConsumers => f.write_str("other-consumers"),
             Self::Connection(id) => write!(f, "connection:{id}"),
-            Self::Overview => f.write_str("overview"),
+            Self::Above(name) => write!(f, "above:{name}"),
             Self::Board => f.write_str("board"),
             Self::Replica(partition, broker) => write!(f, "replica:{partition}@{broker}"),
             Self::Partition(partition) => write!(f, "partition:{partition}"),

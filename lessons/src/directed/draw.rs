@@ -161,7 +161,7 @@ pub(super) fn has(event: &Fact, field: &str, text: &str) -> bool {
     event.fields.iter().any(|(name, value)| *name == field && matches!(value, Value::Text(it) if it == text))
 }
 
-fn capitalized(text: &str) -> String {
+pub(super) fn capitalized(text: &str) -> String {
     let mut letters = text.trim().chars();
     letters.next().map(|first| first.to_uppercase().chain(letters).collect()).unwrap_or_default()
 }

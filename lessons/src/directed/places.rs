@@ -2,12 +2,18 @@
 
 use lab_common::id::NodeId;
 use lab_picture::place::{Place, Spot};
-use lab_runtime::view::ClusterView;
+use lab_runtime::view::{ClusterView, ProcessState};
 
-use super::picture::{Body, Party, Picture, Row, Tone};
+use super::{
+    Plan,
+    picture::{Body, Group, Party, Picture, Row, Tone},
+};
 
 /// The part that stands for whichever controller is active.
 pub const CONTROLLER: &str = "controller";
+/// The space for a countdown whose subject has no row.
+pub const COUNTDOWN: Place = Place::Above("countdown");
+pub(super) const TRANSACTION_COORDINATOR: Place = Place::Above("transaction-coordinator");
 
 /// Returns the node or client that a lesson declares with `part`, such as `broker:1` or `consumer:A`.
 pub fn process(view: &ClusterView, part: &str) -> Option<NodeId> {
@@ -46,8 +52,50 @@ pub(super) fn in_rows(picture: &Picture, view: &ClusterView, id: NodeId) -> Opti
     own.min_by_key(|(party, _)| matches!(party.tone, Tone::Down | Tone::Absent)).map(|(_, place)| place)
 }
 
-/// Returns the place of the node or client `id`: in the rows, or else in the overview.
+/// Returns the place of the node or client `id`: in the rows, or else above them.
 pub(super) fn of(picture: &Picture, view: &ClusterView, id: NodeId) -> Place {
     let is_controller = view.node(id).is_some_and(|node| node.broker.is_none());
     in_rows(picture, view, id).unwrap_or(if is_controller { Place::Quorum } else { Place::Node(id) })
+}
+
+pub(super) fn controller(picture: &Picture) -> Place {
+    of_part(picture, CONTROLLER).unwrap_or(Place::Quorum)
+}
+
+/// Returns the place to which the members of `group` send heartbeats. A row of piles is about the lag, and has none.
+pub(super) fn coordinator(plan: &Plan, picture: &Picture, group: &Group) -> Option<Place> {
+    let is_drawn = plan.cast.knows("coordinator") && group.queues.iter().all(|queue| queue.lag.is_none());
+    is_drawn.then(|| of_part(picture, "coordinator").unwrap_or(Place::Above("group-coordinator")))
+}
+
+/// Returns the part from which the records of `writer` leave for the topic or table `target` on `receiver`. If a row of
+/// messages draws the first stretch of their way, that is its right party.
+pub(super) fn outlet(
+    plan: &Plan,
+    picture: &Picture,
+    view: &ClusterView,
+    writer: NodeId,
+    receiver: Option<NodeId>,
+    target: &str,
+) -> Place {
+    let draws_request = |row: &&Row| {
+        let Body::Messages(messages) = &row.body else { return false };
+        let [left, right] = [&row.party, &messages.other].map(|party| process(view, &party.part));
+        let is_target = right.is_some() && right == receiver
+            || messages.other.part.split_once(':').is_some_and(|it| it.1 == target);
+        left == Some(writer) && is_target || right == Some(writer)
+    };
+    if let Some(row) = picture.rows.iter().find(draws_request) {
+        return row.place(Spot::Right);
+    }
+
+    let own = of(picture, view, writer);
+    let is_lane = picture.rows.iter().any(|row| matches!(row.body, Body::Lane(_)) && own.spot_in(&row.id).is_some());
+    plan.cast.shelf_of(writer, None).filter(|_| !is_lane).map_or(own, |row| picture.rows[row].place(Spot::Whole))
+}
+
+/// Returns the state of the node or client `id`.
+pub(super) fn state(view: &ClusterView, id: NodeId) -> Option<ProcessState> {
+    let client = || view.clients.iter().map(|it| it.who()).find(|it| it.id == id).map(|it| it.process);
+    view.node(id).map(|node| node.process).or_else(client)
 }

@@ -13,9 +13,10 @@ use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Fact, Value, occurrences};
 
 use super::{
-    Callout, Captions, Direction, MAX_COLUMNS, RowKind, draw, marks, of,
+    Callout, Captions, Direction, MAX_COLUMNS, RowKind,
+    cast::Cast,
+    draw, marks, of,
     picture::{Axis, Note, Picture, Tone},
-    surroundings::Cast,
     system::SystemHistory,
     text::with_event,
 };
@@ -155,7 +156,6 @@ impl Plan {
             cast: Cast::default(),
             problems: Vec::new(),
         };
-        plan.cast = Cast::of(lesson, &plan, ending);
 
         for row in &direction.subject {
             let row = plan.opening.variables.fill(row);
@@ -171,6 +171,7 @@ impl Plan {
         }
         plan.number_notes();
         plan.choose_columns(lesson, ending);
+        plan.cast = Cast::of(lesson, &plan, ending);
         plan
     }
 

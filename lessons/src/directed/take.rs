@@ -163,7 +163,8 @@ impl Take {
         if opening.needs_samples(lesson) {
             sample(lesson, &premise, &moment.world, &mut opening);
         }
-        let plan = Plan::new(lesson, opening, &moment.progress);
+        let mut plan = Plan::new(lesson, opening, &moment.progress);
+        plan.cast.trace(&moment.world, plan.opening.since);
         let outcome = Outcome::of(lesson, direction, &moment.progress);
         Self { step, begin, premise, ending: moment, plan, outcome }
     }

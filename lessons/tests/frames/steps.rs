@@ -9,7 +9,7 @@ use fastrand::Rng;
 use lab_lessons::{
     Lesson,
     directed::{
-        self, Take,
+        self, LinkKind, Surroundings, Take,
         picture::{Body, DeedKind, Picture, TileKind},
         places,
         reel::{PREMISE_MS, Reel},
@@ -62,8 +62,11 @@ pub fn play(lesson: &Lesson, take: &Take) -> Played {
         let mut picture = exact.clone();
         reel.animate(screen, &mut picture);
         let frame = reel.frame(screen, &picture, view);
-        let check_places =
-            |it| check_places(it, &picture, view).map_err(|fault| format!("{}: {fault}", text::flight(it)));
+        let surroundings = take.plan.surroundings(lesson, &picture, view);
+        let check_places = |it| {
+            let verdict = check_places(it, &picture, view).and_then(|()| check_wire(it, &surroundings));
+            verdict.map_err(|fault| format!("{}: {fault}", text::flight(it)))
+        };
         let verdict = rules::check_frame(&frame, view, &take.ending.world)
             .and_then(|()| check_values(&picture, &exact))
             .and_then(|()| frame.travelling().try_for_each(check_places))
@@ -137,6 +140,21 @@ fn check_places(flight: &Flight, picture: &Picture, view: &ClusterView) -> Verdi
         }
     }
     Ok(())
+}
+
+/// Checks that a flight between rows has a wire, and that no record takes one of the controller's.
+fn check_wire(flight: &Flight, surroundings: &Surroundings) -> Verdict {
+    let has_row = [&flight.from, &flight.to].iter().any(|end| matches!(end, Place::Row(..)));
+    let is_in_scene = !has_row && surroundings.actors.is_none();
+    if is_in_scene || flight.is_within_row() {
+        return Ok(());
+    }
+
+    let way = surroundings.way(flight).ok_or("it has no wire")?;
+    let is_record = matches!(flight.transfer.content, Content::Tile(_) | Content::Records { .. });
+    let mut links = way.iter().map(|leg| &surroundings.links[leg.link]);
+    let meets_controller = links.any(|it| it.kind == LinkKind::Control || [&it.from, &it.to].contains(&&Place::Quorum));
+    require(!(is_record && meets_controller), "a record passes through the controller")
 }
 
 /// Returns the places of the records in logs and lanes.

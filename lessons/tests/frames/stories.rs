@@ -129,3 +129,18 @@ fn dropping_the_connection_loses_the_message_that_is_on_its_wire() {
     replies.dedup();
     assert_eq!(replies, ["early", "once"]);
 }
+
+#[test]
+fn an_actor_that_only_the_outcome_involves_appears_after_the_prediction() {
+    let lesson = lesson("acks").expect("a lesson");
+    let mut takes = Vec::new();
+    directed::takes_up_to(&lesson, 1, &mut takes).expect("its steps run");
+    let take = takes.last().expect("a take");
+
+    let has_controller = [(&take.premise, false), (&take.ending, true)].map(|(moment, has_started)| {
+        let picture = take.plan.draw(&lesson, &moment.progress, has_started);
+        let surroundings = take.plan.surroundings(&lesson, &picture, moment.progress.evidence.view());
+        surroundings.actors.iter().flatten().any(|actor| actor.party.name == "Controller")
+    });
+    assert_eq!(has_controller, [false, true]);
+}

@@ -49,7 +49,7 @@
       const [node, element] = [walk.currentNode, walk.currentNode.parentElement];
       if (!node.data.trim() || !isShown(element)) continue;
       // A control's value, a callout's number and a count of folded records are not what the result is about.
-      const isEvidence = root.matches(".dr-picture") && !element.closest(".dr-overview, .dr-knob, .dr-note button > b, .dr-spot, .dr-folded");
+      const isEvidence = root.matches(".dr-picture") && !element.closest(".dr-actors, .dr-knob, .dr-note button > b, .dr-spot, .dr-folded");
       if (isEvidence) split(node.data).forEach((word) => drawn.add(word));
       const range = document.createRange();
       range.selectNodeContents(node);

@@ -5,7 +5,7 @@
 //! A lesson fails if anything overlaps, is cut or is out of view, if a button cannot be hit, if a result names a value
 //! that is not in the picture's visible text, or if a goal is not met at the end. On the phone, the page scrolls, and
 //! the picture must fit above the buttons. Each step is also played on a stepped clock: a record must be seen on its
-//! way into a log or lane.
+//! way into a log or lane. On a laptop and on a phone, that way must follow a drawn wire and cross no other part.
 
 use lab_lessons::{Lesson, course, directed, lessons};
 
@@ -15,8 +15,13 @@ use crate::{
     server::{Server, skip},
 };
 
-const SIZES: [(u32, u32); 4] = [(1440, 900), (390, 664), (1366, 650), (1280, 720)];
+const PHONE: (u32, u32) = (390, 664);
+const LAPTOP: (u32, u32) = (1366, 650);
+const SIZES: [(u32, u32); 4] = [(1440, 900), PHONE, LAPTOP, (1280, 720)];
 const STILL: &[(&str, &str)] = &[("prefers-reduced-motion", "reduce")];
+/// The picture is laid out again in the frame after its size has changed.
+const LAID_OUT: &str =
+    "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))).then(steady.drawn)";
 const BUTTONS: &str = include_str!("buttons.js");
 const LAYOUT: &[&str] = &[include_str!("directed.js"), include_str!("legible.js"), BUTTONS];
 
@@ -25,9 +30,7 @@ async fn faults(page: &Page, place: &str, checks: &[&str]) -> Vec<String> {
     let mut found = Vec::new();
     for (width, height) in SIZES {
         page.emulate_display(width, height, STILL).await;
-        // The picture is laid out again in the frame after its size has changed.
-        page.eval("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))).then(steady.drawn)")
-            .await;
+        page.eval(LAID_OUT).await;
         let check = format!("[{}].flatMap(check => check({width}))", checks.join(","));
         let faults: Vec<String> = serde_json::from_value(page.eval(&check).await).expect("a list of texts");
         found.extend(faults.iter().map(|fault| format!("{place}, {width} px wide: {fault}")));
@@ -40,7 +43,15 @@ async fn motion_faults(page: &Page, place: &str) -> Vec<String> {
     page.emulate_display(1280, 720, &[]).await;
     set_speed(page, 1.0).await;
     let faults = page.eval(&format!("{CLOCK}({})().finally(clock.release)", include_str!("played.js"))).await;
-    let faults: Vec<String> = serde_json::from_value(faults).expect("a list of texts");
+    let mut faults: Vec<String> = serde_json::from_value(faults).expect("a list of texts");
+
+    for (width, height) in [PHONE, LAPTOP] {
+        page.emulate_display(width, height, &[]).await;
+        page.eval(LAID_OUT).await;
+        let found = page.eval(&format!("{CLOCK}({})().finally(clock.release)", include_str!("wired.js"))).await;
+        let found: Vec<String> = serde_json::from_value(found).expect("a list of texts");
+        faults.extend(found.iter().map(|fault| format!("{fault}, {width} px wide")));
+    }
     faults.iter().map(|fault| format!("{place}: {fault}")).collect()
 }
 

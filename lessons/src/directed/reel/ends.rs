@@ -1,7 +1,7 @@
 //! The places in a step's rows at which a record leaves its sender and reaches its receiver.
 //!
 //! A record always travels between the two processes of its event. If the rows draw neither a process nor anything that
-//! it holds, the record leaves or reaches it in the overview.
+//! it holds, the record leaves or reaches it in the line above the rows.
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::{
@@ -17,8 +17,10 @@ use super::{Cue, samples::Sample, trace::Entry};
 use crate::{
     Lesson,
     directed::{
-        RowKind, Take, marks,
-        picture::{Axis, Body, Heading, Row, Tile, TileKind, Tone},
+        Take,
+        cast::Holder,
+        marks,
+        picture::{Axis, Body, Heading, Hop, Row, Tile, TileKind, Tone},
         places,
         plan::Source,
     },
@@ -27,17 +29,6 @@ use crate::{
 /// The most arrivals on a shelf that are drawn as flights. With more, all become pulses.
 const MAX_SHELF_TRANSFERS: usize = 14;
 
-/// The owner of the items on a shelf, as the lesson declares it.
-#[derive(PartialEq)]
-pub(super) enum Holder {
-    Client(NodeId),
-    /// An application's state store.
-    Store(NodeId),
-    Group(String),
-    Partition(String),
-    Table(String),
-}
-
 pub(super) struct Context<'a> {
     pub lesson: &'a Lesson,
     pub take: &'a Take,
@@ -45,15 +36,12 @@ pub(super) struct Context<'a> {
     pub samples: &'a [Sample],
     /// The partition that a scene shows.
     pub about: TopicPartition,
-    /// For each row that is a shelf, its holder if it has one.
-    holders: Vec<Option<Holder>>,
 }
 
 impl<'a> Context<'a> {
     pub fn new(lesson: &'a Lesson, take: &'a Take, entries: &'a [Entry<'a>], samples: &'a [Sample]) -> Self {
-        let holders = take.plan.rows.iter().map(|row| holder(lesson, take, &row.source)).collect();
         let about = take.premise.progress.about(lesson).unwrap_or_default();
-        Self { lesson, take, entries, samples, about, holders }
+        Self { lesson, take, entries, samples, about }
     }
 
     /// Returns every flight that the step's picture can draw.
@@ -67,7 +55,9 @@ impl<'a> Context<'a> {
         }
         cues.retain(|cue| (self.take.starts_at()..=self.take.ends_at()).contains(&cue.at));
 
-        for (row, _) in self.take.plan.rows.iter().zip(&self.holders).filter(|(_, holder)| holder.is_some()) {
+        for (row, _) in
+            self.take.plan.rows.iter().zip(&self.take.plan.cast.holders).filter(|(_, holder)| holder.is_some())
+        {
             let mut landing: Vec<&mut Cue> =
                 cues.iter_mut().filter(|it| it.flight.to.spot_in(&row.id).is_some()).collect();
             if landing.chunk_by(|a, b| a.at == b.at).count() > MAX_SHELF_TRANSFERS {
@@ -137,14 +127,14 @@ impl<'a> Context<'a> {
     }
 
     pub fn shelf(&self, holder: &Holder) -> Option<usize> {
-        self.holders.iter().position(|it| it.as_ref() == Some(holder))
+        self.take.plan.cast.shelf(holder)
     }
 
     /// Returns the place on a shelf at which `tile` lands at the instant `at`: its own, its key's, or the next free one.
     pub fn landing(&self, at: Time, row: usize, tile: &Tile) -> Place {
         let [before, after, ending] =
             [self.before(at), self.after(at), self.after(Time::MAX)].map(|it| tiles(&it.picture.rows[row]));
-        let column = match self.holders[row] {
+        let column = match self.take.plan.cast.holders[row] {
             // A log grows only at its end.
             Some(Holder::Partition(_)) => {
                 after.iter().skip(before.len()).find(|it| it.key == tile.key).map(|it| it.offset - after[0].offset)
@@ -171,25 +161,21 @@ impl<'a> Context<'a> {
             let (lane, axis) = self.lane(at, partition, sender)?;
             (axis.first..axis.end).contains(&offset).then(|| self.place(lane, Spot::Column(offset)))
         };
-        let shelf = || {
-            let row = self.shelf(&Holder::Client(sender)).or_else(|| self.shelf(&Holder::Store(sender)))?;
-            Some(self.taken_from(at, row, tile))
-        };
-        self.inbox(at, request, target).or_else(input).or_else(shelf).unwrap_or_else(|| self.process(at, sender))
-    }
 
-    /// Returns the end of the latest message, if a row of messages draws the way of `request` up to there.
-    fn inbox(&self, at: Time, request: &Transfer, target: &str) -> Option<Place> {
-        let Sample { picture, view, .. } = self.after(at);
-        let draws_request = |row: &&Row| {
-            let Body::Messages(messages) = &row.body else { return false };
-            let [left, right] = [&row.party, &messages.other].map(|party| places::process(view, &party.part));
-            let is_target =
-                right == Some(request.receiver) || messages.other.part.split_once(':').is_some_and(|it| it.1 == target);
-            (left == Some(request.sender) && is_target || right == Some(request.sender))
-                && messages.hops.iter().any(|hop| hop.at < at || hop.at == at && hop.heading == Heading::Right)
-        };
-        picture.rows.iter().find(draws_request).map(|row| row.place(Spot::Inbox))
+        let Sample { picture, view, .. } = self.before(at);
+        let outlet = places::outlet(&self.take.plan, picture, view, sender, Some(request.receiver), target);
+        let mut rows = self.after(at).picture.rows.iter().enumerate();
+        let Some((index, row)) = rows.find(|(_, row)| outlet.spot_in(&row.id).is_some()) else { return outlet };
+
+        let has_arrived = |hop: &Hop| hop.at < at || hop.at == at && hop.heading == Heading::Right;
+        match &row.body {
+            Body::Messages(messages) if outlet == row.place(Spot::Right) && messages.hops.iter().any(has_arrived) => {
+                row.place(Spot::Inbox)
+            }
+            Body::Lane(_) => input().filter(|it| it.spot_in(&row.id).is_some()).unwrap_or(outlet),
+            Body::Shelf(_) => self.taken_from(at, index, tile),
+            _ => outlet,
+        }
     }
 
     /// Returns the input record because of which an application has sent `tile` to `target`.
@@ -214,29 +200,6 @@ impl<'a> Context<'a> {
             matches!(&entry.event.kind, EventKind::Pipeline(PipelineEvent::Emitted { input, offset: of, target, .. })
                 if input == partition && *of == offset && is_drawn(target))
         })
-    }
-}
-
-/// Returns the holder of a shelf: its `part`, or else the table or application from which it takes its items.
-fn holder(lesson: &Lesson, take: &Take, source: &Source) -> Option<Holder> {
-    let Source::Declared(index) = source else { return None };
-    let opening = &take.plan.opening;
-    let RowKind::Shelf { part, keys, values, .. } = &opening.direction(lesson).rows[*index].kind else { return None };
-    let evidence = &take.ending.progress.evidence;
-
-    let argument = |function: &str| {
-        let name = [values].into_iter().chain(keys).find_map(|list| list.argument_of(function))?;
-        Some(format!("{function}:{}", name.eval(&take.outcome.variables.scope(evidence)).ok()?))
-    };
-    let part = part.as_ref().map(|part| opening.variables.fill(part));
-    let part = part.or_else(|| argument("table")).or_else(|| argument("application"))?;
-    match part.split_once(':')? {
-        ("producer" | "consumer", _) => places::process(evidence.view(), &part).map(Holder::Client),
-        ("application", _) => places::process(evidence.view(), &part).map(Holder::Store),
-        ("group", name) => Some(Holder::Group(name.into())),
-        ("partition", name) => Some(Holder::Partition(name.into())),
-        ("table", name) => Some(Holder::Table(name.into())),
-        _ => None,
     }
 }
 

@@ -115,10 +115,12 @@ impl Context<'_> {
         let from = places::in_rows(picture, view, transfer.sender)?;
         let to = match transfer.channel {
             Channel::ToController => places::of_part(picture, CONTROLLER)?,
-            _ => {
-                let mut groups = picture.rows.iter().filter(|row| matches!(row.body, Body::Group(_)));
-                groups.find(|row| from.spot_in(&row.id).is_some())?.place(Spot::Head)
-            }
+            _ => picture.rows.iter().find_map(|row| match &row.body {
+                Body::Group(group) if from.spot_in(&row.id).is_some() => {
+                    places::coordinator(&self.take.plan, picture, group)
+                }
+                _ => None,
+            })?,
         };
         Some(Flight { is_pulse: true, ..Flight::new(transfer.clone(), from, to) })
     }
@@ -158,8 +160,8 @@ impl Context<'_> {
         }
         let transfer =
             Transfer { content: Content::message(format!("Commit {offset}"), Tone::Leader), ..request.clone() };
-        let to = self.place(row, Spot::Column((column(offset) - 1).max(axis.first)));
-        Some(Flight::new(transfer, self.place(lane, Spot::Head), to))
+        let last = Spot::Column((column(offset) - 1).max(axis.first));
+        Some(Flight::new(transfer, self.place(lane, last.clone()), self.place(row, last)))
     }
 
     /// Returns a vote or the metadata records between two controllers that have a row.
@@ -191,7 +193,7 @@ impl Context<'_> {
     /// Returns the response from which an elected broker learns that it leads.
     fn election_result(&self, response: &Transfer) -> Option<Flight> {
         let to = self.replica(response.partition.as_ref()?, response.receiver)?;
-        let from = places::of_part(&self.before(response.sent_at).picture, CONTROLLER).unwrap_or(Place::Quorum);
+        let from = places::controller(&self.before(response.sent_at).picture);
         Some(Flight::new(response.clone(), from, to))
     }
 
@@ -199,7 +201,13 @@ impl Context<'_> {
         let [from, to] = [shift.from, shift.to].map(|id| NodeId(id as i32)).map(|broker| {
             self.replica(&shift.partition, broker).or_else(|| self.chip(entry.event.at, &shift.partition, broker))
         });
-        Some(Flight::new(Transfer::of_event(entry.event, Channel::Handover, Content::Crown), from?, to?))
+        // The controller takes the leadership from one replica and gives it to another.
+        let via = matches!(to, Some(Place::Row(_, Spot::Head)))
+            .then(|| places::controller(&self.before(entry.event.at).picture));
+        Some(Flight {
+            via,
+            ..Flight::new(Transfer::of_event(entry.event, Channel::Handover, Content::Crown), from?, to?)
+        })
     }
 
     /// Returns a response that fills a replica which a reassignment is adding.

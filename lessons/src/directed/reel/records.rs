@@ -12,11 +12,13 @@ use lab_runtime::trace::{Event, EventKind, GroupEvent, PipelineEvent, RecordPrev
 
 use super::{
     Cue, Reveal,
-    ends::{Context, Holder, tile_of},
+    ends::{Context, tile_of},
     trace::Entry,
 };
 use crate::directed::{
-    MAX_COLUMNS, marks,
+    MAX_COLUMNS,
+    cast::Holder,
+    marks,
     picture::{Body, Tile, TileKind},
     places,
     plan::Source,
@@ -68,9 +70,9 @@ impl Context<'_> {
         let (channel, from) = match frame.channel {
             _ if !as_leader => (
                 Channel::Replicate,
-                self.column(at, partition, frame.sender, offset).unwrap_or(Place::Node(frame.sender)),
+                self.column(at, partition, frame.sender, offset).unwrap_or_else(|| self.process(at, frame.sender)),
             ),
-            Channel::Marker => (Channel::Marker, Place::Node(frame.sender)),
+            Channel::Marker => (Channel::Marker, places::TRANSACTION_COORDINATOR),
             Channel::Write => {
                 let cards = ["partitioner".to_owned(), format!("key:{}", tile.key.as_deref().unwrap_or_default())];
                 via = cards.iter().find_map(|card| places::of_part(&self.before(at).picture, card));
@@ -91,8 +93,7 @@ impl Context<'_> {
         let source = self.column(at, partition, frame.sender, offset).or_else(shelved);
 
         let consumer = self.after(at).view.consumers().find(|consumer| consumer.id == reader)?;
-        let holders = [Holder::Client(reader), Holder::Store(reader)].into_iter();
-        let shelf = holders.chain(consumer.group_id.clone().map(Holder::Group)).find_map(|holder| self.shelf(&holder));
+        let shelf = self.take.plan.cast.shelf_of(reader, consumer.group_id.as_ref());
         let to = match (self.lane(at, partition, reader), shelf) {
             // A consumer drops an aborted record by itself, so that one travels too (`CompletedFetch`).
             (Some((lane, _)), _) => self.place(lane, Spot::Column(offset)),
@@ -151,15 +152,13 @@ impl Context<'_> {
         Some(Flight::new(Transfer { channel: Channel::External, ..carrying(frame, tile) }, from, to))
     }
 
-    /// Adds a pulse for each write and read that `cues` lack: on a group's wire, or else in the overview.
+    /// Adds a pulse for each write and read that `cues` lack, if a group's row has its wire.
     pub(super) fn add_routine(&self, cues: &mut Vec<Cue>) {
         let drawn: SortedSet<_> = cues.iter().map(|cue| cue.flight.transfer.event).collect();
         let sent = self.entries.iter().flat_map(|entry| &entry.effects.transfers);
         let routine = sent.filter(|it| matches!(it.channel, Channel::Write | Channel::Read) && !it.is_lost);
         for transfer in routine.filter(|transfer| !drawn.contains(&transfer.event)) {
-            let in_overview =
-                self.take.plan.cast.has_overview.then(|| [transfer.sender, transfer.receiver].map(Place::Node));
-            if let Some([from, to]) = self.group_wire(transfer).or(in_overview) {
+            if let Some([from, to]) = self.group_wire(transfer) {
                 cues.push(Cue::at(
                     transfer.sent_at,
                     Flight { is_pulse: true, ..Flight::new(self.with_preview(transfer), from, to) },
@@ -180,15 +179,22 @@ impl Context<'_> {
         transfer
     }
 
-    /// Returns the partition and the member between which a group's row draws the wire of `read`.
-    fn group_wire(&self, read: &Transfer) -> Option<[Place; 2]> {
-        let sample = self.before(read.sent_at);
+    /// Returns the ends of the wire of `transfer` in a group's row: its partition, and its producer or its reader.
+    fn group_wire(&self, transfer: &Transfer) -> Option<[Place; 2]> {
+        let sample = self.before(transfer.sent_at);
         sample.picture.rows.iter().find_map(|row| {
             let Body::Group(group) = &row.body else { return None };
-            let partition = read.partition.as_ref().filter(|partition| partition.topic == group.topic)?;
+            let partition = transfer.partition.as_ref().filter(|partition| partition.topic == group.topic)?;
             let queue = group.queues.get(usize::try_from(partition.partition).ok()?)?;
-            let is_reader = places::process(&sample.view, &queue.reader.part) == Some(read.receiver);
-            is_reader.then(|| [&queue.name, &queue.reader.part].map(|item| row.place(Spot::Item(item.clone()))))
+            let [pile, member] = [&queue.name, &queue.reader.part].map(|item| row.place(Spot::Item(item.clone())));
+            if transfer.channel == Channel::Write {
+                let has_log =
+                    self.take.plan.rows.iter().flat_map(|row| &row.columns).any(|it| it.0.topic == group.topic);
+                return (!has_log).then(|| [self.process(transfer.sent_at, transfer.sender), pile]);
+            }
+
+            let is_reader = places::process(&sample.view, &queue.reader.part) == Some(transfer.receiver);
+            is_reader.then_some([pile, member])
         })
     }
 }

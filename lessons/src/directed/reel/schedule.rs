@@ -4,7 +4,6 @@ use lab_picture::{
     Order,
     activity::{Channel, Content},
     frame::{Clock, Flight, HOP_MS, LONG_HOP_MS, SLIDE_MS, Schedule},
-    place::Place,
 };
 use lab_runtime::{machine::Time, trace::EventKind};
 
@@ -94,13 +93,13 @@ struct Routine<'a> {
 }
 
 impl<'a> Routine<'a> {
-    /// The rows are the subject. The overview is only their context, unless the step would have no other flights.
+    /// A group's reads are the subject. Writes are only their context, unless the step would have no other flights.
     fn of(pulses: &'a [Cue], has_flights: bool) -> Self {
         let records = pulses.iter().filter(|cue| cue.flight.transfer.content != Content::Heartbeat);
-        let (in_overview, in_rows): (Vec<_>, Vec<_>) = records.partition(|cue| is_in_overview(&cue.flight));
-        match in_rows.is_empty() {
-            true => Self { records: in_overview, left: usize::from(!has_flights) },
-            false => Self { records: in_rows, left: MAX_FOLLOWED },
+        let (writes, reads): (Vec<_>, Vec<_>) = records.partition(|cue| is_write(&cue.flight));
+        match reads.is_empty() {
+            true => Self { records: writes, left: usize::from(!has_flights) },
+            false => Self { records: reads, left: MAX_FOLLOWED },
         }
     }
 }
@@ -188,8 +187,8 @@ fn slow_departure(cues: &[Cue]) -> Option<Time> {
     (*at < flight.transfer.arrives_at && ms_between(sent_at, *at) > REST_MS.0).then_some(sent_at)
 }
 
-fn is_in_overview(flight: &Flight) -> bool {
-    matches!((&flight.from, &flight.to), (Place::Node(_), Place::Node(_)))
+fn is_write(flight: &Flight) -> bool {
+    flight.transfer.channel == Channel::Write
 }
 
 fn ms_between(from: Time, to: Time) -> f64 {
@@ -272,8 +271,8 @@ impl Reel {
 
             let is_free = fading.iter().all(|(_, other)| (&other.from, &other.to) != (&flight.from, &flight.to));
             let is_calm = || !faults.iter().any(|fault| (flight.transfer.sent_at..=self.time(end)).contains(fault));
-            // The overview must not draw the eye away from whatever holds the clock.
-            let distracts = is_in_overview(&flight) && ms_between(at, self.time(end)) < HOP_MS / 2.0;
+            // A routine write must not draw the eye away from whatever holds the clock.
+            let distracts = is_write(&flight) && ms_between(at, self.time(end)) < HOP_MS / 2.0;
             if is_free && !distracts && end <= self.length() && is_calm() {
                 fading.push((end, flight.clone()));
                 self.schedule.add_flight(flight, start..end);

@@ -137,7 +137,7 @@ pub(super) fn countdowns(awaited: &[Deadline], picture: &Picture, view: &Cluster
         // A session runs from the last heartbeat, but a countdown before the fault would give that fault away.
         let is_shown =
             timer.is_overdue || !matches!(deadline.kind, BrokerSession | MemberSession | ReplicaLag | Election);
-        // The overview has space for one label.
+        // The line above the rows has space for one label.
         let collides = |other: &Countdown| match (&other.place, &place) {
             (Place::Row(a, _), Place::Row(b, _)) => a == b,
             (a, b) => !matches!(a, Place::Row(..)) && !matches!(b, Place::Row(..)),

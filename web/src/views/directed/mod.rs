@@ -1,9 +1,9 @@
 //! Draws the picture of a directed step: a stack of rows, in which every mark takes a cell of a grid.
 
+mod actors;
 mod geometry;
 mod group;
 mod notes;
-mod overview;
 mod parts;
 mod records;
 mod scene;
@@ -17,7 +17,7 @@ use lab_common::id::NodeId;
 use lab_lessons::{
     Part,
     directed::{
-        Overview,
+        Surroundings,
         picture::{Body, Party, Picture, Row, Tone},
     },
 };
@@ -52,7 +52,7 @@ pub(crate) struct PictureProps {
     #[prop_or_default]
     pub grip: Option<Grip>,
     #[prop_or_default]
-    pub overview: Option<Overview>,
+    pub surroundings: Rc<Surroundings>,
     /// The frame of a step's motion. With one, the picture names its places.
     #[prop_or_default]
     pub frame: Option<Rc<Frame>>,
@@ -127,7 +127,7 @@ pub(crate) fn PictureView(props: &PictureProps) -> Html {
     };
     html! {
         <div class={classes!("dr-picture", geometry.is_narrow.then_some("is-narrow"))} style={geometry.style()} ref={area}>
-            <key="overview">{ props.overview.as_ref().map(|it| overview::draw(it, width)) }</>
+            <key="actors">{ props.surroundings.actors.as_deref().map(actors::draw) }</>
             { for props.picture.rows.chunk_by(share_a_side).map(group) }
             <key="end">{ props.children.clone() }</>
         </div>

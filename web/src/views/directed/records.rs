@@ -68,7 +68,7 @@ impl Cx<'_> {
         }
     }
 
-    /// Marks the cells between which something travels.
+    /// Marks the cells at which a wire or a flight ends.
     pub(super) fn anchors(&self) -> Html {
         let anchor = |place: &Place| {
             let &Spot::Column(offset) = place.spot_in(&self.row.id)? else { return None };
@@ -76,7 +76,9 @@ impl Cx<'_> {
             Some(html! { <i class="dr-anchor" style={cell(column, 1)} data-place={place.to_string()} /> })
         };
         let has_cells = self.row.axis.is_some() || matches!(self.row.body, Body::Shelf(_));
-        self.flights().iter().filter(|_| has_cells).flat_map(|(it, _)| [&it.from, &it.to]).filter_map(anchor).collect()
+        let wired = self.props.surroundings.links.iter().flat_map(|link| [&link.from, &link.to]);
+        let ends = wired.chain(self.flights().iter().flat_map(|(it, _)| [&it.from, &it.to]));
+        ends.filter(|_| has_cells).filter_map(anchor).collect()
     }
 
     pub(super) fn grip(&self) -> Option<Html> {

@@ -7,7 +7,6 @@ use lab_picture::{
     activity::{Channel, Content, Transfer, is_drawn},
     frame::{BEFORE_CUT, Flight, Frame},
     marks,
-    place::Place,
 };
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
@@ -16,7 +15,7 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::routes::Route;
+use super::{routes::Route, step::Sheet};
 use crate::{
     base::icon::Glyph,
     state::{
@@ -90,11 +89,10 @@ impl Moving<'_> {
     /// Draws the flight's way: solid behind it, and dotted ahead. A pulse lights all of it up.
     pub(super) fn trail(&self) -> Html {
         let path = AttrValue::from(self.route.path());
-        let is_within_row = matches!(&self.flight.from, Place::Row(row, _) if self.flight.to.spot_in(row).is_some());
         match self.flight.transfer.content {
             Content::Crown | Content::Hop => Html::default(),
             // A group's row has its own wires. Another line would cross its figures, and look like an assignment.
-            _ if self.flight.is_pulse && is_within_row => Html::default(),
+            _ if self.flight.is_pulse && self.flight.is_within_row() => Html::default(),
             _ if self.flight.is_pulse => html! { <path class="mo-pulse" d={path} style={self.fading()} /> },
             _ => html! {
                 <g class="mo-trail">
@@ -109,7 +107,12 @@ impl Moving<'_> {
         self.flight.is_pulse.then(|| format!("opacity:{:.2}", 1.0 - self.share * self.share))
     }
 
-    pub(super) fn draw(&self, view: Option<&ClusterView>, choose: Option<&UiDispatcher>) -> Html {
+    pub(super) fn draw(
+        &self,
+        view: Option<&ClusterView>,
+        choose: Option<&UiDispatcher>,
+        sheet: Option<&Sheet<'_>>,
+    ) -> Html {
         let transfer = &self.flight.transfer;
         let Some((class, content)) = self.content(view) else { return Html::default() };
 
@@ -133,6 +136,7 @@ impl Moving<'_> {
         let class = classes!(
             "mo-flight",
             class,
+            sheet.and_then(|sheet| sheet.passage(self.flight, (x, y))),
             transfer.is_lost.then_some("is-lost"),
             transfer.is_encrypted.then_some("is-encrypted")
         );

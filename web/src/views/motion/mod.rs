@@ -43,10 +43,7 @@ pub(crate) enum Routing {
         /// Called with a wire that the user presses. Without it, wires cannot be pressed.
         onpress: Option<Callback<Wire>>,
     },
-    Step {
-        rows: Vec<Place>,
-        surroundings: Rc<Surroundings>,
-    },
+    Step(Rc<Surroundings>),
     /// The routes that a scene has laid. One frame can take several, as a request with markers for two partitions does.
     Scene(Vec<(Flight, Route)>),
     System {
@@ -85,17 +82,20 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
     use_effect_with(lab.clone(), |lab| lab.on_motion(Callback::from(move |()| redraw.force_update())));
 
     let frame = lab.frame_since_snapshot().unwrap_or_else(|| props.frame.clone());
-    let sheet = Sheet { places: &places, width: size.0 };
     let harness = match &props.routing {
         Routing::System { system, is_upright } => Some(system::Harness::new(system, &places, &frame, *is_upright)),
+        _ => None,
+    };
+    let sheet = match &props.routing {
+        Routing::Step(surroundings) => Some(Sheet::new(surroundings, &places, size.0)),
         _ => None,
     };
     let mut moving = Vec::new();
     for (flight, share) in &frame.flights {
         let routes = match &props.routing {
             Routing::Map { .. } => Vec::from_iter(Route::of_flight(&places, flight)),
-            Routing::Step { rows, .. } => Vec::from_iter(sheet.route(flight, rows)),
             Routing::System { .. } => harness.iter().filter_map(|it| it.route(flight)).collect(),
+            Routing::Step(_) => Vec::from_iter(sheet.as_ref().and_then(|sheet| sheet.route(flight))),
             Routing::Scene(laid) => {
                 let own = laid.iter().filter(|(of, _)| of == flight).map(|(_, route)| route.clone());
                 own.chain(through_gate(&places, flight)).collect()
@@ -110,27 +110,22 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
             let wires = html! { <Wires wires={wires.clone()} places={Rc::clone(&places)} {slides} onpress={onpress.clone()} /> };
             ("is-map", Html::default(), wires)
         }
-        Routing::Step { surroundings, .. } => {
-            let links = || surroundings.links.iter();
-            (
-                "is-step",
-                links().filter_map(|it| sheet.area(it)).collect(),
-                links().filter_map(|it| sheet.wire(it)).collect(),
-            )
+        Routing::Step(_) => {
+            ("is-step", sheet.iter().map(Sheet::areas).collect(), sheet.iter().map(Sheet::wires).collect())
         }
         Routing::System { .. } => ("is-system", Html::default(), harness.iter().map(system::Harness::draw).collect()),
         Routing::Scene(_) => ("is-scene", Html::default(), Html::default()),
     };
     // A scene in a step shares the step's frame, whose own layer has the countdowns.
-    let countdowns = frame.countdowns.iter().filter(|_| matches!(props.routing, Routing::Step { .. }));
+    let countdowns = sheet.as_ref().map(|sheet| sheet.countdowns(&frame.countdowns));
 
     // The inspector lists the same messages, and each node's menu its links, for the keyboard and for screen readers.
     html! {
         <div class={classes!("mo-layer", class, props.choose.is_some().then_some("is-still"))} style={format!("--width:{}px", size.0)} ref={layer} aria-hidden="true">
             { areas }
             <svg><g>{ wires }</g><g>{ for moving.iter().map(Moving::trail) }</g></svg>
-            <>{ for moving.iter().map(|it| it.draw(props.view.as_deref(), props.choose.as_ref())) }</>
-            <>{ for countdowns.map(|countdown| sheet.countdown(countdown)) }</>
+            <>{ for moving.iter().map(|it| it.draw(props.view.as_deref(), props.choose.as_ref(), sheet.as_ref())) }</>
+            <>{ countdowns }</>
         </div>
     }
 }

@@ -2,9 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_lessons::directed::{Link, LinkKind, Surroundings};
+use lab_lessons::directed::{Leg, Link, LinkKind, Surroundings, places::COUNTDOWN};
 use lab_picture::{
-    activity::{Channel, Content},
     frame::{Countdown, Flight},
     place::{Place, Spot},
 };
@@ -22,14 +21,18 @@ use crate::{
     views::directed::{NARROW_PX, PictureProps, PictureView},
 };
 
-/// The distance from the rows at which wires run, in a wide picture and in a narrow one.
-const GUTTER_PX: (f64, f64) = (15.0, 8.0);
+/// The distances from the rows at which wires run: in a wide picture with a gutter, and in any other.
+const TRACKS_PX: [[f64; 3]; 2] = [[22.0, 34.0, 46.0], [8.0, 12.0, 16.0]];
+/// The same on the left of the rows, in a wide picture and in a narrow one.
+const LEFT_TRACK_PX: [f64; 2] = [14.0, 5.0];
+/// The distance from a part at which its wire passes its neighbours.
+const GAP_PX: f64 = 4.0;
+/// The distance from a part's edge at which records leave it, clear of the wire that brings them.
+const OUTLET_PX: f64 = 13.0;
 /// The distance from the sides of a large part at which a flight begins or ends.
 const INSET_PX: f64 = 26.0;
 /// The radius of a part's corners, by which the bridge between two parts overlaps each.
 const CORNER_PX: f64 = 16.0;
-/// The usual width of a countdown.
-const COUNTDOWN_PX: f64 = 330.0;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct MovingPictureProps {
@@ -46,62 +49,145 @@ pub(crate) fn MovingPicture(props: &MovingPictureProps) -> Html {
 
     let mut picture = props.picture.clone();
     let frame = picture.frame.clone().unwrap_or_default();
-    picture.overview.clone_from(&props.surroundings.overview);
-    let rows = picture.picture.rows.iter().map(|row| row.place(Spot::Whole)).collect();
-    let routing = Routing::Step { rows, surroundings: props.surroundings.clone() };
+    picture.surroundings = props.surroundings.clone();
+    let routing = Routing::Step(props.surroundings.clone());
     picture.children = html! { <>{ picture.children }<Layer {routing} {frame} {revision} /></> };
-    html! { <div class="dr-stage" ref={stage}><PictureView ..picture /></div> }
+    let class = classes!("dr-stage", props.surroundings.has_gutter.then_some("has-gutter"));
+    html! { <div {class} ref={stage}><PictureView ..picture /></div> }
 }
 
+/// The wires of a step's picture. Both what is drawn and what travels take their course from `laid`.
 pub(super) struct Sheet<'a> {
-    pub places: &'a Places,
-    pub width: f64,
+    surroundings: &'a Surroundings,
+    places: &'a Places,
+    width: f64,
+    /// The course of each link that is a wire.
+    laid: Vec<Option<Route>>,
 }
 
-impl Sheet<'_> {
-    fn gutter(&self) -> f64 {
-        if self.width < NARROW_PX { GUTTER_PX.1 } else { GUTTER_PX.0 }
+impl<'a> Sheet<'a> {
+    pub fn new(surroundings: &'a Surroundings, places: &'a Places, width: f64) -> Self {
+        let mut sheet = Self { surroundings, places, width, laid: Vec::new() };
+        sheet.laid = surroundings.links.iter().zip(sheet.tracks()).map(|(link, x)| sheet.lay(link, x)).collect();
+        sheet
     }
 
-    /// Draws a write along the left of the rows, and a fetch along their right.
-    pub fn wire(&self, link: &Link) -> Option<Html> {
+    fn is_narrow(&self) -> bool {
+        self.width < NARROW_PX
+    }
+
+    /// Returns the line beside the rows on which each link runs. Wires that fan out or in share one, and others keep apart.
+    fn tracks(&self) -> Vec<f64> {
+        let links = &self.surroundings.links;
+        let tracks =
+            TRACKS_PX[usize::from(self.is_narrow() || !self.surroundings.has_gutter)].map(|it| self.width + it);
+        let bundle = |link: &Link| {
+            let first = links.iter().find(|it| it.kind == link.kind && it.from == link.from)?;
+            links.iter().position(|it| it.kind == link.kind && it.to == first.to)
+        };
+
+        let mut taken: Vec<(Option<usize>, f64, [f64; 2])> = Vec::new();
+        let mut lines = Vec::new();
+        for link in links {
+            let own = bundle(link);
+            if !matches!(link.kind, LinkKind::Write | LinkKind::Fetch | LinkKind::Membership) {
+                lines.push(-LEFT_TRACK_PX[usize::from(self.is_narrow())]);
+            } else if let Some((_, x, _)) = taken.iter().find(|it| it.0 == own) {
+                lines.push(*x);
+            } else {
+                let courses = links.iter().filter(|it| bundle(it) == own).filter_map(|it| self.lay(it, tracks[0]));
+                let [top, bottom] = courses
+                    .flat_map(|it| it.0)
+                    .fold([f64::MAX, 0.0], |[top, bottom], (_, y)| [y.min(top), y.max(bottom)]);
+                let is_free = |x: &f64| {
+                    taken.iter().all(|(_, other, span)| (other - x).abs() > 1.0 || span[1] < top || bottom < span[0])
+                };
+                let x = tracks.into_iter().find(is_free).unwrap_or(tracks[2]);
+                taken.push((own, x, [top, bottom]));
+                lines.push(x);
+            }
+        }
+        lines
+    }
+
+    /// Returns the course of `link`, from the edge of one part to that of the other. Beside the rows, it runs at `x`.
+    fn lay(&self, link: &Link, x: f64) -> Option<Route> {
         let from = self.places.get(&link.from)?;
         let to = self.places.get(&link.to)?;
-        let (kind, route) = match link.kind {
-            LinkKind::Write => ("is-write", self.along_left(from, to)),
-            LinkKind::Fetch => ("is-read", self.along_right(from, to)),
-            LinkKind::Holds | LinkKind::InSync => return None,
-        };
-        Some(html! {
-            <g class={classes!("mo-wire", kind, link.is_silent.then_some("is-silent"))}>
-                <path class="mo-line" d={route.path()} /><path class="mo-arrow" d={route.arrowhead().path()} />
-            </g>
-        })
+        let down = |x: f64, above: Bounds, below: Bounds| Route(vec![(x, above.bottom), (x, below.top)]);
+        match link.kind {
+            LinkKind::InSync => None,
+            LinkKind::Holds => (from.top < to.top).then(|| down(from.right - OUTLET_PX, from, to)),
+            LinkKind::Drop => Some(down(from.x(), self.part(&link.from)?, self.part(&link.to)?)),
+            _ => {
+                let is_passed_on = matches!(link.kind, LinkKind::Write | LinkKind::Fetch);
+                let has_input = self.surroundings.links.iter().any(|it| it.to == link.from && !it.kind.is_left());
+                let has_output = is_passed_on && self.surroundings.links.iter().any(|it| it.from == link.to);
+                let is_low = is_passed_on && (has_input || link.kind == LinkKind::Fetch);
+                let exit = if is_low { (from.bottom - OUTLET_PX).max(from.y() + GAP_PX) } else { from.y() };
+                let entry = if has_output { to.y() - GAP_PX } else { to.y() };
+
+                let mut points = self.stub(&link.from, from, (x, exit), to.y());
+                points.extend(self.stub(&link.to, to, (x, entry), from.y()).into_iter().rev());
+                Some(Route(points))
+            }
+        }
     }
 
-    fn along_right(&self, from: Bounds, to: Bounds) -> Route {
-        let x = self.width + self.gutter();
-        Route(vec![(from.right, from.y()), (x, from.y()), (x, to.y()), (to.right, to.y())])
+    /// Returns the stretch from the `part` at `place` to a point beside the rows. If a neighbour may be in its way, it takes
+    /// the gap between the rows, on the side of the height `towards`.
+    fn stub(&self, place: &Place, part: Bounds, (x, y): Point, towards: f64) -> Vec<Point> {
+        let (side, margin) = if x < 0.0 { (part.left, part.left) } else { (part.right, self.width - part.right) };
+        if margin < INSET_PX {
+            return vec![(side, y), (x, y)];
+        }
+
+        // In a narrow picture, the messages are below their parties.
+        let is_party = self.is_narrow() && matches!(place, Place::Row(_, Spot::Left | Spot::Right));
+        let (edge, gap) = if is_party || towards < part.top { (part.top, -GAP_PX) } else { (part.bottom, GAP_PX) };
+        vec![(part.x(), edge), (part.x(), edge + gap), (x, edge + gap)]
     }
 
-    fn along_left(&self, from: Bounds, to: Bounds) -> Route {
-        let x = -self.gutter();
-        let below = from.bottom + 4.0;
-        let mut points = match from.left < INSET_PX {
-            true => vec![(from.left, from.y()), (x, from.y())],
-            false => vec![(from.x(), from.bottom), (from.x(), below), (x, below)],
+    /// Returns the box of the part in which `place` lies.
+    fn part(&self, place: &Place) -> Option<Bounds> {
+        match place {
+            Place::Row(row, Spot::Column(_) | Spot::Head | Spot::Inbox) => {
+                self.places.get(&Place::Row(row.clone(), Spot::Whole))
+            }
+            _ => self.places.get(place),
+        }
+    }
+
+    pub fn wires(&self) -> Html {
+        let wire = |(link, route): (&Link, &Option<Route>)| {
+            let route = route.as_ref()?;
+            let kind = match link.kind {
+                LinkKind::Write | LinkKind::Feed => "is-write",
+                LinkKind::Fetch => "is-read",
+                LinkKind::Drop => "is-drop",
+                LinkKind::Control | LinkKind::Membership => "is-control",
+                LinkKind::Holds | LinkKind::InSync => "is-inner",
+            };
+            Some(html! {
+                <g class={classes!("mo-wire", kind, link.is_silent.then_some("is-silent"))}>
+                    <path class="mo-line" d={route.path()} /><path class="mo-arrow" d={route.arrowhead().path()} />
+                </g>
+            })
         };
-        points.extend([(x, to.y()), (to.left, to.y())]);
-        Route(points)
+        self.surroundings.links.iter().zip(&self.laid).filter_map(wire).collect()
+    }
+
+    pub fn areas(&self) -> Html {
+        self.surroundings.links.iter().filter_map(|link| self.area(link)).collect()
     }
 
     /// Draws the boundary of the ISR, or the bridge that makes a party and the row that it holds one shape.
-    pub fn area(&self, link: &Link) -> Option<Html> {
+    fn area(&self, link: &Link) -> Option<Html> {
         let from = self.places.get(&link.from)?;
         let to = self.places.get(&link.to)?;
         let (class, top, bottom) = match link.kind {
             LinkKind::InSync => ("mo-isr", from.top, to.bottom),
-            LinkKind::Holds if self.width >= NARROW_PX => {
+            LinkKind::Holds if !self.is_narrow() => {
                 ("mo-bridge", from.bottom.min(to.bottom) - CORNER_PX, from.top.max(to.top) + CORNER_PX)
             }
             _ => return None,
@@ -111,74 +197,84 @@ impl Sheet<'_> {
         Some(html! { <i class={classes!(class, (to.top < from.top).then_some("is-upwards"))} {style} /> })
     }
 
-    /// Returns the way of `flight` through a picture with these `rows`.
-    pub fn route(&self, flight: &Flight, rows: &[Place]) -> Option<Route> {
-        let [starts_above, ends_above] =
-            [&flight.from, &flight.to].map(|it| matches!(it, Place::Node(_) | Place::Quorum));
-        let to = self.end(&flight.to)?;
-        // A part that is not drawn lies beyond the picture's upper left corner.
-        let outside = Bounds { left: 0.0, top: 0.0, right: 0.0, bottom: 0.0, ..to };
-        let from = self.end(&flight.from).or((starts_above && !ends_above).then_some(outside))?;
+    /// Returns the way of `flight`: its wires, and the stretches inside the parts at their ends.
+    pub fn route(&self, flight: &Flight) -> Option<Route> {
+        let from = self.places.get(&flight.from).or_else(|| self.part(&flight.from))?;
+        let to = self.places.get(&flight.to)?;
+        if flight.is_within_row() {
+            // The row draws the wire, between the sides that face each other.
+            let [start, end] = if from.x() < to.x() { [from.right, to.left] } else { [from.left, to.right] };
+            return Some(Route(vec![(start, from.y()), (end, to.y())]));
+        }
 
-        // A record takes the wires around the rows and below the overview, so that it does not seem to visit another part.
-        let is_between = |row: Bounds| from.y().min(to.y()) < row.top && row.bottom < from.y().max(to.y());
-        let has_row_between = rows.iter().filter_map(|row| self.places.get(row)).any(is_between);
-        let below = to.bottom + 4.0;
-        let from_below = [(to.x(), below), (to.x(), to.bottom)];
-        match (flight.transfer.channel, &flight.transfer.content) {
-            _ if starts_above && ends_above => {
-                Some(Route([[(from.x(), from.bottom), (from.x(), below)], from_below].concat()))
+        let mut points = Vec::new();
+        for Leg { link, is_backwards } in self.surroundings.way(flight)? {
+            let wire = self.laid[link].clone()?;
+            if let Some(via) = flight.via.as_ref().filter(|_| !points.is_empty()) {
+                points.extend(inside(via, self.places.get(via)?, wire.0[0]).pop());
             }
-            _ if ends_above && has_row_between => {
-                let x = self.width + self.gutter();
-                Some(Route([&[(from.right, from.y()), (x, from.y()), (x, below)][..], &from_below].concat()))
-            }
-            (Channel::Replicate, Content::Tile(_)) if !starts_above => Some(self.along_right(from, to)),
-            (Channel::Read, Content::Tile(_)) if !starts_above && has_row_between => Some(self.along_right(from, to)),
-            (Channel::Marker, _) => Some(self.straight(flight, from, to)),
-            (_, Content::Tile(_)) if starts_above && flight.via.is_none() => Some(self.along_left(from, to)),
-            (_, Content::Heartbeat) if from.left == to.left => Some(self.along_left(from, to)),
-            _ => Some(self.straight(flight, from, to)),
+            points.extend(if is_backwards { wire.reversed().0 } else { wire.0 });
+        }
+        if flight.is_pulse {
+            return Some(Route(points));
+        }
+
+        let mut first = inside(&flight.from, from, points[0]);
+        first.reverse();
+        let last = inside(&flight.to, to, points[points.len() - 1]);
+        Some(Route([first, points, last].concat()))
+    }
+
+    /// Returns the class that makes `flight` small enough to pass other parts at this point of its way.
+    pub fn passage(&self, flight: &Flight, (x, y): Point) -> Option<&'static str> {
+        let holds = |place: &Place| {
+            let Some(part) = self.part(place) else { return false };
+            let is_level = part.top < y && y < part.bottom
+                || matches!(place, Place::Row(_, Spot::Column(_)))
+                    && self.places.get(place).is_some_and(|it| (it.x() - x).abs() < 1.0);
+            matches!(place, Place::Row(..)) && is_level
+        };
+        match () {
+            () if x > self.width => Some("is-beside"),
+            () if x < 0.0 => Some("is-before"),
+            () if flight.is_within_row() || holds(&flight.from) || holds(&flight.to) => None,
+            () => Some("is-between"),
         }
     }
 
-    fn straight(&self, flight: &Flight, from: Bounds, to: Bounds) -> Route {
-        let is_message = matches!(flight.transfer.content, Content::Message { .. });
-        let start = if is_message { (from.x(), from.y()) } else { facing(from, to) };
-        // A record that has reached a broker stays inside it.
-        let corner = matches!(flight.from, Place::Row(_, Spot::Inbox)).then_some((start.0, to.y()));
-        let via = flight.via.as_ref().and_then(|via| self.places.get(via)).map(|via| facing(via, to));
-        Route([Some(start), via.or(corner), Some(facing(to, from))].into_iter().flatten().collect())
-    }
-
-    /// Returns the box of `place`. Of a row's head, that is only the icon.
-    fn end(&self, place: &Place) -> Option<Bounds> {
-        let bounds = self.places.get(place)?;
-        Some(if matches!(place, Place::Row(_, Spot::Head)) {
-            Bounds { right: bounds.left + INSET_PX, ..bounds }
-        } else {
-            bounds
-        })
-    }
-
-    /// Draws a countdown on an edge of its part, or else over the overview, where it covers nothing of the subject.
-    pub fn countdown(&self, countdown: &Countdown) -> Html {
-        let (x, y) = match (&countdown.place, self.places.get(&countdown.place)) {
-            // It stays below the party's name, even in a card of one line.
-            (Place::Row(_, Spot::Left | Spot::Right), Some(part)) => {
-                (part.x(), (part.bottom - 16.0).max(part.top + 44.0))
-            }
-            (Place::Row(..), Some(part)) => (part.x(), part.top - 4.0),
-            (_, Some(part)) if part.x() < self.width / 2.0 => (part.right + COUNTDOWN_PX / 2.0, part.y()),
-            (_, Some(part)) => (part.left - COUNTDOWN_PX / 2.0, part.y()),
-            (_, None) => (self.width / 2.0, self.places.get(&Place::Overview).map_or(0.0, |overview| overview.y())),
+    /// Draws each countdown on an edge of its part, or else in the free space above the rows, so that it covers nothing.
+    pub fn countdowns(&self, countdowns: &[Countdown]) -> Html {
+        let free = self.places.get(&COUNTDOWN);
+        let draw = |countdown: &Countdown| {
+            // The edge of the first row is next to the actors.
+            let is_clear = |part: Bounds| countdowns.len() > 1 || free.is_none_or(|it| part.top > it.bottom + INSET_PX);
+            let (x, y, width) = match (&countdown.place, self.places.get(&countdown.place), free) {
+                // It stays below the party's name, even in a card of one line.
+                (Place::Row(_, Spot::Left | Spot::Right), Some(part), _) if is_clear(part) => {
+                    (part.x(), (part.bottom - 16.0).max(part.top + 44.0), self.width)
+                }
+                (Place::Row(..), Some(part), _) if is_clear(part) => (part.x(), part.top - GAP_PX, self.width),
+                (.., Some(free)) => (free.x(), free.y(), free.right - free.left),
+                _ => (self.width / 2.0, 0.0, self.width),
+            };
+            let style = format!("--x:{x:.0}px;--y:{y:.0}px;max-width:{width:.0}px");
+            html! { <span class="mo-flight is-countdown" {style}>{ ring(countdown.timer, "The wait") }{ countdown.text() }</span> }
         };
-        html! { <span class="mo-flight is-countdown" style={format!("--x:{x:.0}px;--y:{y:.0}px")}>{ ring(countdown.timer, "The wait") }{ countdown.text() }</span> }
+        countdowns.iter().map(draw).collect()
     }
 }
 
-/// Returns the point on the middle line of `place` that is nearest to `other`.
-fn facing(place: Bounds, other: Bounds) -> Point {
-    let reach = (place.right - place.x() - INSET_PX).max(0.0);
-    (other.x().clamp(place.x() - reach, place.x() + reach), place.y())
+/// Returns the stretch from a wire's end at `(x, y)` to `place`, which has these `bounds`.
+fn inside(place: &Place, bounds: Bounds, (x, y): Point) -> Vec<Point> {
+    match place {
+        Place::Row(_, Spot::Column(_)) => {
+            // From above, a record first descends at the log's new end, so that it passes over no stored record.
+            let corner = if y < bounds.y() { (x, bounds.y()) } else { (bounds.x(), y) };
+            vec![corner, (bounds.x(), bounds.y())]
+        }
+        Place::Row(_, Spot::Inbox) if y > bounds.bottom => vec![(x, bounds.y())],
+        Place::Row(_, Spot::Inbox) => Vec::new(),
+        _ if (bounds.left + 1.0..bounds.right).contains(&x) => vec![(x, bounds.y())],
+        _ => vec![(if x < bounds.x() { x + INSET_PX } else { x - INSET_PX }, y)],
+    }
 }

@@ -1,0 +1,86 @@
+// Scrubs through a directed step that has started. Lists each travelling record that leaves the drawn wires outside the parts
+// at its ends, crosses another part, or is appended across its log's name or records, and each countdown that covers a name.
+async () => {
+  const PARTS = ".dr-part, .dr-queue, .dr-tally, .sy-part, .sc-card";
+  const WIRES = ".mo-wire > .mo-line, .dr-links path, .sc-wires path";
+  // A hop takes at least 600 ms of a step's 36 s.
+  const STEP_PERCENT = 1.5;
+  const STEP_PX = 4;
+  const TOLERANCE_PX = 5;
+
+  const found = new Set();
+  const stage = document.querySelector(".dr-stage");
+  const all = (selector, root = stage) => [...root.querySelectorAll(selector)];
+  const shown = (selector, root) => all(selector, root).filter((it) => it.checkVisibility({ visibilityProperty: true }));
+  const name = (element) => `"${element.innerText.trim().replace(/\s+/g, " ").slice(0, 20)}"`;
+  const isNear = (a, b) => Math.abs(a.x - b.x) <= TOLERANCE_PX && Math.abs(a.y - b.y) <= TOLERANCE_PX;
+  const holds = (box, { x, y }, margin) => box.left - margin <= x && x <= box.right + margin && box.top - margin <= y && y <= box.bottom + margin;
+  const boxed = (element) => ({ element, box: element.getBoundingClientRect() });
+  const points = (path, matrix) => {
+    const length = path.getTotalLength();
+    const count = Math.ceil((length * Math.max(matrix.a, matrix.d)) / STEP_PX) || 1;
+    return Array.from({ length: count + 1 }, (_, at) => matrix.transformPoint(path.getPointAtLength((length * at) / count)));
+  };
+  const measured = new Map();
+  const course = (wire) => {
+    const { a, d, e, f } = wire.getScreenCTM();
+    const key = [wire.getAttribute("d"), e, f].join();
+    if (!measured.has(key)) measured.set(key, points(wire, new DOMMatrix([a, 0, 0, d, e, f])));
+    return measured.get(key);
+  };
+
+  const checkWay = (record, way) => {
+    const parts = shown(PARTS).map(boxed);
+    const [start, end] = [way[0], way.at(-1)];
+    // A record passes through the partitioner on purpose.
+    const isOwn = ({ element, box }) => holds(box, start, 2) || holds(box, end, 2) || element.matches('[data-part="partitioner"], [data-part^="key:"]');
+    const own = parts.filter(isOwn);
+    for (const { element, box } of parts.filter((part) => !own.includes(part))) {
+      if (way.some((point) => holds(box, point, -2))) found.add(`${record} crosses ${name(element)}`);
+    }
+
+    const ends = own.filter((outer) => !own.some((inner) => inner !== outer && outer.element.contains(inner.element)) || !holds(outer.box, start, 2) || !holds(outer.box, end, 2));
+    const wired = shown(WIRES).flatMap(course);
+    const isCarried = (point) => ends.some(({ box }) => holds(box, point, 2)) || wired.some((other) => isNear(point, other));
+    if (!way.every(isCarried)) found.add(`${record} travels without a wire`);
+
+    const log = own.find(({ element, box }) => element.matches(".dr-log") && holds(box, end, 0));
+    for (const { element, box } of log ? shown(".dr-who, .dr-tile:not(.is-empty)", log.element).map(boxed) : []) {
+      if (!holds(box, end, 0) && way.some((point) => holds(box, point, 0))) found.add(`${record} is appended across ${name(element)}`);
+    }
+  };
+
+  const checked = new Set();
+  const checkLayer = (layer) => {
+    const { x, y, width } = layer.getBoundingClientRect();
+    const zoom = width / layer.offsetWidth;
+    const position = (it) => ({ x: parseFloat(it.style.getPropertyValue("--x")), y: parseFloat(it.style.getPropertyValue("--y")) });
+    for (const trail of all(".mo-trail [stroke-dasharray]", layer)) {
+      // A layer may hide its trails, and only a rendered path can be measured in place.
+      const path = trail.cloneNode();
+      const now = path.getPointAtLength(parseFloat(path.getAttribute("stroke-dasharray")));
+      const record = all(".mo-flight.is-record", layer).find((it) => isNear(position(it), now));
+      if (!record || checked.has(path.getAttribute("d"))) continue;
+      checked.add(path.getAttribute("d"));
+      checkWay(`the record ${name(record)}`, points(path, new DOMMatrix([zoom, 0, 0, zoom, x, y])));
+    }
+  };
+
+  const checkCountdown = ({ box: a }) => {
+    for (const { element, box: b } of shown(".dr-actor, .dr-who > b, .dr-tile > b, .dr-flag").map(boxed)) {
+      const across = Math.min(a.right, b.right) - Math.max(a.left, b.left);
+      const down = Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top);
+      if (across > 2 && down > TOLERANCE_PX) found.add(`a countdown covers ${name(element)}`);
+    }
+  };
+
+  const slider = document.querySelector("[aria-label=Time]");
+  for (let percent = 1; percent <= 100 && slider && !slider.disabled; percent += STEP_PERCENT) {
+    slider.value = percent;
+    slider.dispatchEvent(new Event("input", { bubbles: true }));
+    await steady.drawn();
+    all(".mo-layer").forEach(checkLayer);
+    all(".is-countdown").map(boxed).forEach(checkCountdown);
+  }
+  return [...found];
+}
