@@ -22,7 +22,9 @@ use crate::{Lesson, Progress, glossary};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cast {
     pub exchanges: Vec<Exchange>,
-    /// For each row that is a shelf, its holder if it has one.
+    /// The scenario's clients at the ending. Any other writer is a broker or a console tool.
+pub clients: Vec<NodeId>,
+/// For each row that is a shelf, its holder if it has one.
     pub holders: Vec<Option<Holder>>,
     /// Whether the controller changes the leader of a drawn partition.
     pub has_election: bool,
@@ -62,7 +64,7 @@ impl Cast {
     pub fn of(lesson: &Lesson, plan: &Plan, ending: &Progress) -> Self {
         let is_drawn = |fact: &Fact| plan.rows.iter().flat_map(|row| &row.columns).any(|it| is_about(fact, &it.0));
         let mut cast = Self {
-            exchanges: Vec::new(),
+            exchanges: Vec::new(), clients: ending.evidence.view().clients.iter().map(|it| it.who()).filter(|it| !it.foreign).map(|it| it.id).collect(),
             holders: plan.rows.iter().map(|row| holder(lesson, plan, ending, &row.source)).collect(),
             has_election: plan.events(ending).iter().any(|it| it.name == "LeaderElected" && is_drawn(it)),
             terms: vec!["in-sync replicas", "coordinator"],

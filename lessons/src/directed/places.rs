@@ -13,7 +13,6 @@ use super::{
 pub const CONTROLLER: &str = "controller";
 /// The space for a countdown whose subject has no row.
 pub const COUNTDOWN: Place = Place::Above("countdown");
-pub(super) const TRANSACTION_COORDINATOR: Place = Place::Above("transaction-coordinator");
 
 /// Returns the node or client that a lesson declares with `part`, such as `broker:1` or `consumer:A`.
 pub fn process(view: &ClusterView, part: &str) -> Option<NodeId> {
@@ -61,6 +60,9 @@ pub(super) fn of(picture: &Picture, view: &ClusterView, id: NodeId) -> Place {
 pub(super) fn controller(picture: &Picture) -> Place {
     of_part(picture, CONTROLLER).unwrap_or(Place::Quorum)
 }
+
+pub(super) fn transaction_coordinator(picture: &Picture) -> Place {
+of_part(picture, "coordinator").unwrap_or(Place::Above("transaction-coordinator")) }
 
 /// Returns the place to which the members of `group` send heartbeats. A row of piles is about the lag, and has none.
 pub(super) fn coordinator(plan: &Plan, picture: &Picture, group: &Group) -> Option<Place> {

@@ -26,7 +26,7 @@ use crate::Lesson;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Surroundings {
-    /// The parts in the line above the rows, which also takes a countdown. A scene has no such line.
+    /// The parts in the line above the rows, which also takes a countdown. Scenes and traffic have no such line.
     pub actors: Option<Vec<Actor>>,
     pub links: Vec<Link>,
     /// Whether the step's rows can have wires beside them, at any of its moments.
@@ -48,7 +48,7 @@ pub struct Link {
     pub from: Place,
     pub to: Place,
     /// Whether the network is cut, or a process at one end is not running.
-    pub is_silent: bool,
+    pub is_silent: bool, pub is_cut: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,7 +122,7 @@ fn is_within(place: &Place, end: &Place) -> bool {
 impl Plan {
     /// Returns the surroundings of `picture`, which this plan has drawn from `view`.
     pub fn surroundings(&self, lesson: &Lesson, picture: &Picture, view: &ClusterView) -> Surroundings {
-        if picture.rows.iter().any(|row| matches!(row.body, Body::Scene(_))) {
+        if picture.rows.iter().any(|row| matches!(row.body, Body::Scene(_) | Body::Traffic(_))) {
             return Surroundings::default();
         }
 
@@ -158,7 +158,7 @@ impl Plan {
                     Some((NodeKind::Consumer, name)) => ("consumer", name.into()),
                     Some((NodeKind::Application, name)) => ("application", name.into()),
                     Some((NodeKind::Broker | NodeKind::Combined, _)) => ("broker", id.to_string()),
-                    _ => ("client", String::new()),
+                    _ => return Party { part: "producer".into(), name: "Console producer".into(), ..Party::default() },
                 };
                 (kind, name, places::state(view, *id))
             }
@@ -184,7 +184,8 @@ impl Plan {
         let (state, tone) = match process {
             // A client that is not running may never have been started.
             Some(ProcessState::Down) if kind != "broker" => ("Not running", Tone::Absent),
-            _ => marks::process_state(process.unwrap_or(ProcessState::Down)).unwrap_or_default(),
+            Some(ProcessState::Paused) => ("Frozen", Tone::Bad),
+_ => marks::process_state(process.unwrap_or(ProcessState::Down)).unwrap_or_default(),
         };
         Party { name: label.unwrap_or_else(|| capitalized(&part.replace(':', " "))), part, state: state.into(), tone }
     }

@@ -11,7 +11,7 @@ use super::{
     Link, LinkKind, Plan,
     cast::{Holder, Role},
     picture::{Body, Group, Picture, Row, Tone},
-    places::{self, TRANSACTION_COORDINATOR},
+    places,
     plan::Source,
 };
 
@@ -87,25 +87,29 @@ impl Wiring<'_> {
     /// Joins two parts, between which these `processes` talk. A shared wire is silent only if all its users are.
     fn add(&mut self, kind: LinkKind, from: Place, to: Place, processes: [Option<NodeId>; 2]) {
         let view = self.view;
-        let runs = |id: &NodeId| matches!(places::state(view, *id), Some(ProcessState::Alive | ProcessState::Stopping));
-        let is_cut = view.links.iter().any(|it| it.cut && [it.a, it.b].iter().all(|id| processes.contains(&Some(*id))));
-        let is_silent = is_cut || !processes.iter().flatten().all(runs);
+        let runs = |id: &NodeId| id.0 >= 0 && !matches!(places::state(view, *id), Some(ProcessState::Down | ProcessState::Paused));
+        let is_cut = self.is_cut(processes);
+let is_silent = is_cut || !processes.iter().flatten().all(runs);
 
         let is_same_kind = |link: &Link| link.kind == kind || link.kind == LinkKind::Holds;
         match self.links.iter_mut().find(|link| is_same_kind(link) && link.from == from && link.to == to) {
-            Some(link) => link.is_silent &= is_silent,
-            None => self.links.push(Link { kind, from, to, is_silent }),
+            Some(link) => { link.is_silent &= is_silent; link.is_cut &= is_cut; }
+            None => self.links.push(Link { kind, from, to, is_silent, is_cut }),
         }
     }
 
-    fn place(&self, row: usize) -> Place {
+    fn is_cut(&self, processes: [Option<NodeId>; 2]) -> bool {
+self.view.links.iter().any(|it| it.cut && [it.a, it.b].iter().all(|id| processes.contains(&Some(*id)))) }
+
+fn place(&self, row: usize) -> Place {
         self.picture.rows[row].place(Spot::Whole)
     }
 
     /// Returns the users of the topic or table `name` that may be drawn.
     fn roles(&self, name: &str) -> Vec<Role> {
-        let exists =
-            |role: &Role| !matches!(role, Role::Writer(id) | Role::Reader(id) if self.view.known(*id).is_none());
+        let is_yet_to_come = |id: &NodeId| self.plan.cast.clients.contains(id) && self.view.known(*id).is_none();
+let exists =
+            |role: &Role| !matches!(role, Role::Writer(id) | Role::Reader(id) if is_yet_to_come(id));
         let exchanges = self.plan.cast.exchanges.iter().filter(|it| it.is_foreseen || !self.is_asking);
         exchanges.filter(|it| it.target == name).map(|it| it.role).filter(exists).collect()
     }
@@ -139,16 +143,16 @@ impl Wiring<'_> {
             return;
         };
         let controller = places::controller(self.picture);
-        if controller != Place::Quorum || self.plan.cast.has_election && !self.is_asking {
-            let active = self.view.active_controller().map(|node| node.id);
-            self.add(LinkKind::Control, controller, self.place(log.index), [active, log.broker]);
+        let active = self.view.active_controller().map(|node| node.id);
+let has_cut = self.stores.iter().any(|it| self.is_cut([active, it.broker]));
+if controller != Place::Quorum || has_cut || self.plan.cast.has_election && !self.is_asking {self.add(LinkKind::Control, controller, self.place(log.index), [active, log.broker]);
         }
 
         let mut replicas = self.stores.iter().filter(|it| it.partition == log.partition);
         let followed = self.view.replica(broker, partition).map(|it| NodeId(it.leader));
-        let followed = followed.filter(|id| *id != broker && id.0 >= 0 && self.is_up(broker));
+        let followed = followed.filter(|id| id.0 >= 0 && self.is_up(broker));
         let leader = followed.or_else(|| replicas.clone().find(|it| it.is_leader)?.broker);
-        if let Some(leader) = leader.filter(|_| !log.is_leader) {
+        if let Some(leader) = leader.filter(|id| *id != broker && !log.is_leader) {
             let row = replicas.find(|it| it.broker == Some(leader)).map(|it| self.place(it.index));
             let from = row.unwrap_or_else(|| places::of(self.picture, self.view, leader));
             self.add(LinkKind::Fetch, from, self.place(log.index), [Some(leader), log.broker]);
@@ -178,17 +182,20 @@ impl Wiring<'_> {
 
             let reader = places::process(self.view, &row.party.part);
             let consumer = self.view.consumers().find(|it| reader == Some(it.id));
-            let is_assigned = consumer.is_none_or(|it| it.positions.iter().any(|it| it.name == *partition));
+            let position = consumer.and_then(|it| it.positions.iter().find(|it| it.name == *partition));
+let is_assigned = consumer.is_none() || position.is_some();
             let preferred = consumer.and_then(|it| it.read_replicas.iter().find(|(name, _)| name == partition));
             if !is_assigned || !preferred.map_or(log.is_leader, |(_, broker)| Some(*broker) == log.broker) {
                 continue;
             }
 
-            let Some(axis) = row.axis.filter(|_| has_drops) else {
+            let (Some(axis), Body::Lane(lane), true) = (row.axis, &row.body, has_drops) else {
                 self.add(LinkKind::Fetch, self.place(log.index), self.place(index), [log.broker, reader]);
                 continue;
             };
-            for offset in axis.first..axis.end {
+            // A wire from a record that the consumer has skipped would suggest that it was read.
+let first = lane.deeds.first().zip(position).map_or(0, |(deed, it)| deed.offset.min(it.position));
+for offset in axis.first.max(first)..axis.end {
                 let [from, to] = [&self.picture.rows[log.index], row].map(|it| it.place(Spot::Column(offset)));
                 self.add(LinkKind::Drop, from, to, [log.broker, reader]);
             }
@@ -208,7 +215,7 @@ impl Wiring<'_> {
                     self.add(LinkKind::Fetch, place.clone(), to, [store.broker, Some(id)]);
                 }
                 Role::Coordinator if store.is_leader => {
-                    self.add(LinkKind::Write, TRANSACTION_COORDINATOR, place.clone(), [store.broker, None]);
+                    self.add(LinkKind::Write, places::transaction_coordinator(self.picture), place.clone(), [store.broker, None]);
                 }
                 _ => {}
             }
@@ -233,7 +240,9 @@ impl Wiring<'_> {
         cards.retain(|(it, _)| store.partition.is_some() && (it.part == "partitioner" || it.part.starts_with("key:")));
 
         if cards.is_empty() {
-            self.add(LinkKind::Write, from.clone(), self.place(store.index), [Some(writer), store.broker]);
+            // Beyond a row of messages, the record has crossed the network.
+let sender = Some(writer).filter(|_| !matches!(from, Place::Row(_, Spot::Right)));
+self.add(LinkKind::Write, from.clone(), self.place(store.index), [sender, store.broker]);
         }
         for (_, card) in cards {
             self.add(LinkKind::Write, from.clone(), card.clone(), [Some(writer), None]);
@@ -282,7 +291,6 @@ impl Wiring<'_> {
 
     /// Joins the controllers that have a row: each pair for votes, and the active one to the others for its log.
     fn add_voters(&mut self) {
-        let active = self.view.active_controller().map(|node| node.id);
         for (a, first) in self.plan.rows.iter().enumerate() {
             for (b, second) in self.plan.rows.iter().enumerate().filter(|(b, _)| a != *b) {
                 let (Source::Metadata { controller: from, .. }, Source::Metadata { controller: to, .. }) =
@@ -293,8 +301,8 @@ impl Wiring<'_> {
                 if a < b {
                     self.add(LinkKind::Control, self.place(a), self.place(b), [Some(*from), Some(*to)]);
                 }
-                if active == Some(*from) {
-                    self.add(LinkKind::Fetch, self.place(a), self.place(b), [active, Some(*to)]);
+                if self.picture.rows[a].party.tone == Tone::Leader {
+                    self.add(LinkKind::Fetch, self.place(a), self.place(b), [Some(*from), Some(*to)]);
                 }
             }
         }

@@ -7,6 +7,8 @@ async () => {
   const STEP_PERCENT = 1.5;
   const STEP_PX = 4;
   const TOLERANCE_PX = 5;
+  // A tile is higher than the gap between two rows, and so may reach into a part's padding.
+  const BRUSH_PX = 16;
 
   const found = new Set();
   const stage = document.querySelector(".dr-stage");
@@ -15,6 +17,7 @@ async () => {
   const name = (element) => `"${element.innerText.trim().replace(/\s+/g, " ").slice(0, 20)}"`;
   const isNear = (a, b) => Math.abs(a.x - b.x) <= TOLERANCE_PX && Math.abs(a.y - b.y) <= TOLERANCE_PX;
   const holds = (box, { x, y }, margin) => box.left - margin <= x && x <= box.right + margin && box.top - margin <= y && y <= box.bottom + margin;
+  const overlap = (a, b) => Math.min(Math.min(a.right, b.right) - Math.max(a.left, b.left), Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top));
   const boxed = (element) => ({ element, box: element.getBoundingClientRect() });
   const points = (path, matrix) => {
     const length = path.getTotalLength();
@@ -29,13 +32,15 @@ async () => {
     return measured.get(key);
   };
 
+  // Returns the parts that the record has nothing to do with.
   const checkWay = (record, way) => {
     const parts = shown(PARTS).map(boxed);
     const [start, end] = [way[0], way.at(-1)];
     // A record passes through the partitioner on purpose.
     const isOwn = ({ element, box }) => holds(box, start, 2) || holds(box, end, 2) || element.matches('[data-part="partitioner"], [data-part^="key:"]');
     const own = parts.filter(isOwn);
-    for (const { element, box } of parts.filter((part) => !own.includes(part))) {
+    const others = parts.filter((part) => !own.includes(part));
+    for (const { element, box } of others) {
       if (way.some((point) => holds(box, point, -2))) found.add(`${record} crosses ${name(element)}`);
     }
 
@@ -48,9 +53,10 @@ async () => {
     for (const { element, box } of log ? shown(".dr-who, .dr-tile:not(.is-empty)", log.element).map(boxed) : []) {
       if (!holds(box, end, 0) && way.some((point) => holds(box, point, 0))) found.add(`${record} is appended across ${name(element)}`);
     }
+    return others;
   };
 
-  const checked = new Set();
+  const checked = new Map();
   const checkLayer = (layer) => {
     const { x, y, width } = layer.getBoundingClientRect();
     const zoom = width / layer.offsetWidth;
@@ -60,17 +66,19 @@ async () => {
       const path = trail.cloneNode();
       const now = path.getPointAtLength(parseFloat(path.getAttribute("stroke-dasharray")));
       const record = all(".mo-flight.is-record", layer).find((it) => isNear(position(it), now));
-      if (!record || checked.has(path.getAttribute("d"))) continue;
-      checked.add(path.getAttribute("d"));
-      checkWay(`the record ${name(record)}`, points(path, new DOMMatrix([zoom, 0, 0, zoom, x, y])));
+      if (!record) continue;
+
+      const [key, label] = [path.getAttribute("d"), `the record ${name(record)}`];
+      if (!checked.has(key)) checked.set(key, checkWay(label, points(path, new DOMMatrix([zoom, 0, 0, zoom, x, y]))));
+      for (const { element } of checked.get(key)) {
+        if (overlap(boxed(record).box, boxed(element).box) > BRUSH_PX) found.add(`${label} covers ${name(element)}`);
+      }
     }
   };
 
   const checkCountdown = ({ box: a }) => {
-    for (const { element, box: b } of shown(".dr-actor, .dr-who > b, .dr-tile > b, .dr-flag").map(boxed)) {
-      const across = Math.min(a.right, b.right) - Math.max(a.left, b.left);
-      const down = Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top);
-      if (across > 2 && down > TOLERANCE_PX) found.add(`a countdown covers ${name(element)}`);
+    for (const { element, box: b } of shown(".dr-actor, .dr-who > b, .dr-tile > b, .dr-flag, .dr-offset, .sc-card").map(boxed)) {
+      if (overlap(a, b) > TOLERANCE_PX) found.add(`a countdown covers ${name(element)}`);
     }
   };
 

@@ -72,7 +72,7 @@ impl Context<'_> {
                 Channel::Replicate,
                 self.column(at, partition, frame.sender, offset).unwrap_or_else(|| self.process(at, frame.sender)),
             ),
-            Channel::Marker => (Channel::Marker, places::TRANSACTION_COORDINATOR),
+            Channel::Marker => (Channel::Marker, places::transaction_coordinator(&self.before(at).picture)),
             Channel::Write => {
                 let cards = ["partitioner".to_owned(), format!("key:{}", tile.key.as_deref().unwrap_or_default())];
                 via = cards.iter().find_map(|card| places::of_part(&self.before(at).picture, card));

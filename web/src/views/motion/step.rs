@@ -33,6 +33,8 @@ const OUTLET_PX: f64 = 13.0;
 const INSET_PX: f64 = 26.0;
 /// The radius of a part's corners, by which the bridge between two parts overlaps each.
 const CORNER_PX: f64 = 16.0;
+/// The least width of a countdown in two lines.
+const COUNTDOWN_PX: f64 = 180.0;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct MovingPictureProps {
@@ -168,9 +170,12 @@ impl<'a> Sheet<'a> {
                 LinkKind::Control | LinkKind::Membership => "is-control",
                 LinkKind::Holds | LinkKind::InSync => "is-inner",
             };
-            Some(html! {
+            // The mark of a cut stands on the stretch that no other wire shares.
+let (x, y) = route.at(1.0 - if link.kind.is_left() { GAP_PX } else { OUTLET_PX } / route.length());
+Some(html! {
                 <g class={classes!("mo-wire", kind, link.is_silent.then_some("is-silent"))}>
                     <path class="mo-line" d={route.path()} /><path class="mo-arrow" d={route.arrowhead().path()} />
+                    if link.is_cut { <path class="mo-cross" d={format!("M{x:.0} {y:.0}m-6 -6l12 12m0 -12l-12 12")} /> }
                 </g>
             })
         };
@@ -210,10 +215,10 @@ impl<'a> Sheet<'a> {
         let mut points = Vec::new();
         for Leg { link, is_backwards } in self.surroundings.way(flight)? {
             let wire = self.laid[link].clone()?;
-            if let Some(via) = flight.via.as_ref().filter(|_| !points.is_empty()) {
-                points.extend(inside(via, self.places.get(via)?, wire.0[0]).pop());
-            }
-            points.extend(if is_backwards { wire.reversed().0 } else { wire.0 });
+            if let (Some(via), Some(&arrival)) = (&flight.via, points.last()) {
+let bounds = self.places.get(via)?;
+points.extend([arrival, wire.0[0]].into_iter().flat_map(|end| inside(via, bounds, end))); }
+points.extend(if is_backwards { wire.reversed().0 } else { wire.0 });
         }
         if flight.is_pulse {
             return Some(Route(points));
@@ -235,34 +240,27 @@ impl<'a> Sheet<'a> {
             matches!(place, Place::Row(..)) && is_level
         };
         match () {
-            () if x > self.width => Some("is-beside"),
-            () if x < 0.0 => Some("is-before"),
+            () if x >= self.width - 1.0 => Some("is-beside"),
+            () if x <= 0.0 => Some("is-before"),
             () if flight.is_within_row() || holds(&flight.from) || holds(&flight.to) => None,
             () => Some("is-between"),
         }
     }
 
-    /// Draws each countdown on an edge of its part, or else in the free space above the rows, so that it covers nothing.
-    pub fn countdowns(&self, countdowns: &[Countdown]) -> Html {
-        let free = self.places.get(&COUNTDOWN);
-        let draw = |countdown: &Countdown| {
-            // The edge of the first row is next to the actors.
-            let is_clear = |part: Bounds| countdowns.len() > 1 || free.is_none_or(|it| part.top > it.bottom + INSET_PX);
-            let (x, y, width) = match (&countdown.place, self.places.get(&countdown.place), free) {
-                // It stays below the party's name, even in a card of one line.
-                (Place::Row(_, Spot::Left | Spot::Right), Some(part), _) if is_clear(part) => {
-                    (part.x(), (part.bottom - 16.0).max(part.top + 44.0), self.width)
-                }
-                (Place::Row(..), Some(part), _) if is_clear(part) => (part.x(), part.top - GAP_PX, self.width),
-                (.., Some(free)) => (free.x(), free.y(), free.right - free.left),
-                _ => (self.width / 2.0, 0.0, self.width),
-            };
-            let style = format!("--x:{x:.0}px;--y:{y:.0}px;max-width:{width:.0}px");
-            html! { <span class="mo-flight is-countdown" {style}>{ ring(countdown.timer, "The wait") }{ countdown.text() }</span> }
-        };
-        countdowns.iter().map(draw).collect()
-    }
-}
+    /// Draws as many countdowns as fit into the free space above the rows, where they cover nothing.
+pub fn countdowns(&self, countdowns: &[Countdown]) -> Html {
+let (left, free, y) = self.places.get(&COUNTDOWN).map_or((0.0, self.width, 0.0), |it| (it.left, it.right - it.left, it.y()));
+let mut shown = Vec::from_iter(countdowns);
+shown.dedup_by_key(|countdown| countdown.text());
+shown.truncate(((free / COUNTDOWN_PX) as usize).max(1));
+
+let width = free / shown.len() as f64;
+let draw = |(index, countdown): (usize, &Countdown)| {
+let x = left + width * (index as f64 + 0.5);
+let style = format!("--x:{x:.0}px;--y:{y:.0}px;max-width:{:.0}px", width - GAP_PX);
+html! { <span class="mo-flight is-countdown" {style}>{ ring(countdown.timer, "The wait") }{ countdown.text() }</span> }
+};
+shown.into_iter().enumerate().map(draw).collect() } }
 
 /// Returns the stretch from a wire's end at `(x, y)` to `place`, which has these `bounds`.
 fn inside(place: &Place, bounds: Bounds, (x, y): Point) -> Vec<Point> {
@@ -273,7 +271,8 @@ fn inside(place: &Place, bounds: Bounds, (x, y): Point) -> Vec<Point> {
             vec![corner, (bounds.x(), bounds.y())]
         }
         Place::Row(_, Spot::Inbox) if y > bounds.bottom => vec![(x, bounds.y())],
-        Place::Row(_, Spot::Inbox) => Vec::new(),
+        // An actor is too small to hold a record beside its name.
+Place::Row(_, Spot::Inbox | Spot::Head) | Place::Node(_) | Place::Quorum | Place::Above(_) => Vec::new(),
         _ if (bounds.left + 1.0..bounds.right).contains(&x) => vec![(x, bounds.y())],
         _ => vec![(if x < bounds.x() { x + INSET_PX } else { x - INSET_PX }, y)],
     }
