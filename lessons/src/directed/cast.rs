@@ -6,8 +6,9 @@ use lab_common::{
 };
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
+    machine::Time,
     trace::{EventKind, PipelineEvent},
-    view::ProcessState,
+    view::{Action, ProcessState},
 };
 use lab_sim::{goal::Fact, sim::World};
 
@@ -23,11 +24,13 @@ use crate::{Lesson, Progress, glossary};
 pub(super) struct Cast {
     pub exchanges: Vec<Exchange>,
     /// The scenario's clients at the ending. Any other writer is a broker or a console tool.
-pub clients: Vec<NodeId>,
-/// For each row that is a shelf, its holder if it has one.
+    pub clients: Vec<NodeId>,
+    /// For each row that is a shelf, its holder if it has one.
     pub holders: Vec<Option<Holder>>,
     /// Whether the controller changes the leader of a drawn partition.
     pub has_election: bool,
+    /// Each node that has lost power, with the time. Its view cannot tell that from a crash.
+    pub power_losses: Vec<(NodeId, Time)>,
     /// The terms, among those that decide what is drawn, that the course has introduced.
     terms: Vec<&'static str>,
 }
@@ -64,9 +67,19 @@ impl Cast {
     pub fn of(lesson: &Lesson, plan: &Plan, ending: &Progress) -> Self {
         let is_drawn = |fact: &Fact| plan.rows.iter().flat_map(|row| &row.columns).any(|it| is_about(fact, &it.0));
         let mut cast = Self {
-            exchanges: Vec::new(), clients: ending.evidence.view().clients.iter().map(|it| it.who()).filter(|it| !it.foreign).map(|it| it.id).collect(),
+            exchanges: Vec::new(),
+            clients: ending
+                .evidence
+                .view()
+                .clients
+                .iter()
+                .map(|it| it.who())
+                .filter(|it| !it.foreign)
+                .map(|it| it.id)
+                .collect(),
             holders: plan.rows.iter().map(|row| holder(lesson, plan, ending, &row.source)).collect(),
             has_election: plan.events(ending).iter().any(|it| it.name == "LeaderElected" && is_drawn(it)),
+            power_losses: Vec::new(),
             terms: vec!["in-sync replicas", "coordinator"],
         };
         cast.terms.retain(|term| is_introduced(lesson, plan.opening.step, term));
@@ -92,8 +105,14 @@ impl Cast {
         cast
     }
 
-    /// Adds the exchanges that only the causes of `world`'s events show, from the event with the number `since` on.
+    /// Adds what only `world` shows: power losses, and the exchanges from the event with the number `since` on.
     pub fn trace(&mut self, world: &World, since: u64) {
+        for (at, action) in world.actions() {
+            if let Action::PowerLoss { node } = action {
+                self.power_losses.push((*node, *at));
+            }
+        }
+
         // For each event, the sender of the request that has caused it, if that brings a record or a row.
         let mut origins: SortedMap<EventId, Role> = SortedMap::default();
         let first = world.events_since(since as usize).next().map(|event| event.id);

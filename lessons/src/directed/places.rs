@@ -62,7 +62,8 @@ pub(super) fn controller(picture: &Picture) -> Place {
 }
 
 pub(super) fn transaction_coordinator(picture: &Picture) -> Place {
-of_part(picture, "coordinator").unwrap_or(Place::Above("transaction-coordinator")) }
+    of_part(picture, "coordinator").unwrap_or(Place::Above("transaction-coordinator"))
+}
 
 /// Returns the place to which the members of `group` send heartbeats. A row of piles is about the lag, and has none.
 pub(super) fn coordinator(plan: &Plan, picture: &Picture, group: &Group) -> Option<Place> {

@@ -48,7 +48,8 @@ pub struct Link {
     pub from: Place,
     pub to: Place,
     /// Whether the network is cut, or a process at one end is not running.
-    pub is_silent: bool, pub is_cut: bool,
+    pub is_silent: bool,
+    pub is_cut: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -185,7 +186,7 @@ impl Plan {
             // A client that is not running may never have been started.
             Some(ProcessState::Down) if kind != "broker" => ("Not running", Tone::Absent),
             Some(ProcessState::Paused) => ("Frozen", Tone::Bad),
-_ => marks::process_state(process.unwrap_or(ProcessState::Down)).unwrap_or_default(),
+            _ => marks::process_state(process.unwrap_or(ProcessState::Down)).unwrap_or_default(),
         };
         Party { name: label.unwrap_or_else(|| capitalized(&part.replace(':', " "))), part, state: state.into(), tone }
     }

@@ -87,29 +87,34 @@ impl Wiring<'_> {
     /// Joins two parts, between which these `processes` talk. A shared wire is silent only if all its users are.
     fn add(&mut self, kind: LinkKind, from: Place, to: Place, processes: [Option<NodeId>; 2]) {
         let view = self.view;
-        let runs = |id: &NodeId| id.0 >= 0 && !matches!(places::state(view, *id), Some(ProcessState::Down | ProcessState::Paused));
+        let runs = |id: &NodeId| {
+            id.0 >= 0 && !matches!(places::state(view, *id), Some(ProcessState::Down | ProcessState::Paused))
+        };
         let is_cut = self.is_cut(processes);
-let is_silent = is_cut || !processes.iter().flatten().all(runs);
+        let is_silent = is_cut || !processes.iter().flatten().all(runs);
 
         let is_same_kind = |link: &Link| link.kind == kind || link.kind == LinkKind::Holds;
         match self.links.iter_mut().find(|link| is_same_kind(link) && link.from == from && link.to == to) {
-            Some(link) => { link.is_silent &= is_silent; link.is_cut &= is_cut; }
+            Some(link) => {
+                link.is_silent &= is_silent;
+                link.is_cut &= is_cut;
+            }
             None => self.links.push(Link { kind, from, to, is_silent, is_cut }),
         }
     }
 
     fn is_cut(&self, processes: [Option<NodeId>; 2]) -> bool {
-self.view.links.iter().any(|it| it.cut && [it.a, it.b].iter().all(|id| processes.contains(&Some(*id)))) }
+        self.view.links.iter().any(|it| it.cut && [it.a, it.b].iter().all(|id| processes.contains(&Some(*id))))
+    }
 
-fn place(&self, row: usize) -> Place {
+    fn place(&self, row: usize) -> Place {
         self.picture.rows[row].place(Spot::Whole)
     }
 
     /// Returns the users of the topic or table `name` that may be drawn.
     fn roles(&self, name: &str) -> Vec<Role> {
         let is_yet_to_come = |id: &NodeId| self.plan.cast.clients.contains(id) && self.view.known(*id).is_none();
-let exists =
-            |role: &Role| !matches!(role, Role::Writer(id) | Role::Reader(id) if is_yet_to_come(id));
+        let exists = |role: &Role| !matches!(role, Role::Writer(id) | Role::Reader(id) if is_yet_to_come(id));
         let exchanges = self.plan.cast.exchanges.iter().filter(|it| it.is_foreseen || !self.is_asking);
         exchanges.filter(|it| it.target == name).map(|it| it.role).filter(exists).collect()
     }
@@ -144,8 +149,9 @@ let exists =
         };
         let controller = places::controller(self.picture);
         let active = self.view.active_controller().map(|node| node.id);
-let has_cut = self.stores.iter().any(|it| self.is_cut([active, it.broker]));
-if controller != Place::Quorum || has_cut || self.plan.cast.has_election && !self.is_asking {self.add(LinkKind::Control, controller, self.place(log.index), [active, log.broker]);
+        let has_cut = self.stores.iter().any(|it| self.is_cut([active, it.broker]));
+        if controller != Place::Quorum || has_cut || self.plan.cast.has_election && !self.is_asking {
+            self.add(LinkKind::Control, controller, self.place(log.index), [active, log.broker]);
         }
 
         let mut replicas = self.stores.iter().filter(|it| it.partition == log.partition);
@@ -183,7 +189,7 @@ if controller != Place::Quorum || has_cut || self.plan.cast.has_election && !sel
             let reader = places::process(self.view, &row.party.part);
             let consumer = self.view.consumers().find(|it| reader == Some(it.id));
             let position = consumer.and_then(|it| it.positions.iter().find(|it| it.name == *partition));
-let is_assigned = consumer.is_none() || position.is_some();
+            let is_assigned = consumer.is_none() || position.is_some();
             let preferred = consumer.and_then(|it| it.read_replicas.iter().find(|(name, _)| name == partition));
             if !is_assigned || !preferred.map_or(log.is_leader, |(_, broker)| Some(*broker) == log.broker) {
                 continue;
@@ -194,8 +200,8 @@ let is_assigned = consumer.is_none() || position.is_some();
                 continue;
             };
             // A wire from a record that the consumer has skipped would suggest that it was read.
-let first = lane.deeds.first().zip(position).map_or(0, |(deed, it)| deed.offset.min(it.position));
-for offset in axis.first.max(first)..axis.end {
+            let first = lane.deeds.first().zip(position).map_or(0, |(deed, it)| deed.offset.min(it.position));
+            for offset in axis.first.max(first)..axis.end {
                 let [from, to] = [&self.picture.rows[log.index], row].map(|it| it.place(Spot::Column(offset)));
                 self.add(LinkKind::Drop, from, to, [log.broker, reader]);
             }
@@ -215,7 +221,12 @@ for offset in axis.first.max(first)..axis.end {
                     self.add(LinkKind::Fetch, place.clone(), to, [store.broker, Some(id)]);
                 }
                 Role::Coordinator if store.is_leader => {
-                    self.add(LinkKind::Write, places::transaction_coordinator(self.picture), place.clone(), [store.broker, None]);
+                    self.add(
+                        LinkKind::Write,
+                        places::transaction_coordinator(self.picture),
+                        place.clone(),
+                        [store.broker, None],
+                    );
                 }
                 _ => {}
             }
@@ -241,8 +252,8 @@ for offset in axis.first.max(first)..axis.end {
 
         if cards.is_empty() {
             // Beyond a row of messages, the record has crossed the network.
-let sender = Some(writer).filter(|_| !matches!(from, Place::Row(_, Spot::Right)));
-self.add(LinkKind::Write, from.clone(), self.place(store.index), [sender, store.broker]);
+            let sender = Some(writer).filter(|_| !matches!(from, Place::Row(_, Spot::Right)));
+            self.add(LinkKind::Write, from.clone(), self.place(store.index), [sender, store.broker]);
         }
         for (_, card) in cards {
             self.add(LinkKind::Write, from.clone(), card.clone(), [Some(writer), None]);

@@ -2,7 +2,7 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::{BrokerState, ClusterView, ProcessState, ReplicaView};
-use lab_sim::goal::committed_offset;
+use lab_sim::goal::{Fact, Value, committed_offset};
 
 use super::{Context, is_about, leader_log};
 use crate::directed::{
@@ -38,7 +38,7 @@ impl Context<'_> {
             let empty = Tile { offset, key: None, value: self.word("empty", "No record"), kind: TileKind::Empty };
             now.and_then(|now| marks::tile(now, before, offset)).or(is_named.then_some(empty))
         };
-        let log = Log {
+        let mut log = Log {
             start_offset: now.map_or(0, |log| log.log_start_offset),
             end_offset: now.map_or(0, |log| log.log_end_offset),
             tiles: (axis.first..axis.end).filter_map(tile).collect(),
@@ -47,6 +47,14 @@ impl Context<'_> {
             has_flags: !is_replica_at(index.checked_sub(1)),
             has_offsets: self.plan.has_offsets && !is_replica_at(Some(index + 1)) && !shares_columns,
         };
+        if let Some(stored) = now.filter(|_| broker.is_some_and(|broker| self.has_lost_cache(broker))) {
+            let flushed = stored.flushed_offset.unwrap_or(stored.log_start_offset);
+            for tile in log.tiles.iter_mut().filter(|tile| tile.offset >= flushed && tile.kind != TileKind::Empty) {
+                tile.value = "Wiped".into();
+                tile.kind = TileKind::Removed;
+            }
+        }
+
         let party = match broker {
             Some(broker) => self.replica(broker, partition),
             None => Party {
@@ -62,6 +70,16 @@ impl Context<'_> {
         (party, Body::Log(log))
     }
 
+    /// Whether `broker` has lost power, and has not loaded its logs since, in a step that shows the page cache.
+    fn has_lost_cache(&self, broker: NodeId) -> bool {
+        let is_stop = |fact: &&Fact| fact.name == "BrokerStop" && fact.field("node") == Value::from(broker);
+        let is_down = self.view.node(broker).is_some_and(|node| node.process == ProcessState::Down);
+        let mut facts = self.progress.evidence.facts().iter();
+        self.direction.stamp.as_deref() == Some("disk")
+            && (is_down || self.is_starting(broker))
+            && facts.rfind(is_stop).is_some_and(|stop| self.plan.cast.power_losses.contains(&(broker, stop.at)))
+    }
+
     fn is_starting(&self, broker: NodeId) -> bool {
         let running = self.view.node(broker).filter(|node| node.process == ProcessState::Alive);
         running.is_some_and(|node| {
@@ -70,16 +88,24 @@ impl Context<'_> {
     }
 
     fn replica(&self, broker: NodeId, partition: &TopicPartition) -> Party {
-        let party = self.party(&format!("broker:{broker}"));
+        let mut party = self.party(&format!("broker:{broker}"));
+        if party.tone == Tone::Down && self.has_lost_cache(broker) {
+            party.state = "No power".into();
+        }
+
         let described = |view: &ClusterView| view.headline().into_iter().find(|it| it.partition.name == *partition);
         let Some(now) = described(self.view).filter(|_| party.state.is_empty()) else { return party };
         let has_led = described(&self.plan.opening.view).is_none_or(|it| it.partition.leader == broker.0);
+        // A broker learns of its successor only from the controller.
+        let is_stale = self.view.links.iter().any(|link| link.cut && [link.a, link.b].contains(&broker))
+            && self.view.replica(broker, partition).is_some_and(|log| log.is_leader);
         let (state, tone) = match now.partition.leader == broker.0 {
             _ if self.is_starting(broker) => ("Starting", Tone::Bad),
             true if has_led => ("Leader", Tone::Leader),
             true => ("New leader", Tone::NewLeader),
             false if !now.partition.replicas.contains(&broker) => ("No replica", Tone::Absent),
             false if now.partition.isr.contains(&broker) => ("Follower", Tone::Plain),
+            false if is_stale => ("Stale leader", Tone::Leader),
             false => ("Out of sync", Tone::Bad),
         };
         Party { state: state.into(), tone, ..party }

@@ -171,8 +171,8 @@ impl<'a> Sheet<'a> {
                 LinkKind::Holds | LinkKind::InSync => "is-inner",
             };
             // The mark of a cut stands on the stretch that no other wire shares.
-let (x, y) = route.at(1.0 - if link.kind.is_left() { GAP_PX } else { OUTLET_PX } / route.length());
-Some(html! {
+            let (x, y) = route.at(1.0 - if link.kind.is_left() { GAP_PX } else { OUTLET_PX } / route.length());
+            Some(html! {
                 <g class={classes!("mo-wire", kind, link.is_silent.then_some("is-silent"))}>
                     <path class="mo-line" d={route.path()} /><path class="mo-arrow" d={route.arrowhead().path()} />
                     if link.is_cut { <path class="mo-cross" d={format!("M{x:.0} {y:.0}m-6 -6l12 12m0 -12l-12 12")} /> }
@@ -216,9 +216,10 @@ Some(html! {
         for Leg { link, is_backwards } in self.surroundings.way(flight)? {
             let wire = self.laid[link].clone()?;
             if let (Some(via), Some(&arrival)) = (&flight.via, points.last()) {
-let bounds = self.places.get(via)?;
-points.extend([arrival, wire.0[0]].into_iter().flat_map(|end| inside(via, bounds, end))); }
-points.extend(if is_backwards { wire.reversed().0 } else { wire.0 });
+                let bounds = self.places.get(via)?;
+                points.extend([arrival, wire.0[0]].into_iter().flat_map(|end| inside(via, bounds, end)));
+            }
+            points.extend(if is_backwards { wire.reversed().0 } else { wire.0 });
         }
         if flight.is_pulse {
             return Some(Route(points));
@@ -248,19 +249,22 @@ points.extend(if is_backwards { wire.reversed().0 } else { wire.0 });
     }
 
     /// Draws as many countdowns as fit into the free space above the rows, where they cover nothing.
-pub fn countdowns(&self, countdowns: &[Countdown]) -> Html {
-let (left, free, y) = self.places.get(&COUNTDOWN).map_or((0.0, self.width, 0.0), |it| (it.left, it.right - it.left, it.y()));
-let mut shown = Vec::from_iter(countdowns);
-shown.dedup_by_key(|countdown| countdown.text());
-shown.truncate(((free / COUNTDOWN_PX) as usize).max(1));
+    pub fn countdowns(&self, countdowns: &[Countdown]) -> Html {
+        let (left, free, y) =
+            self.places.get(&COUNTDOWN).map_or((0.0, self.width, 0.0), |it| (it.left, it.right - it.left, it.y()));
+        let mut shown = Vec::from_iter(countdowns);
+        shown.dedup_by_key(|countdown| countdown.text());
+        shown.truncate(((free / COUNTDOWN_PX) as usize).max(1));
 
-let width = free / shown.len() as f64;
-let draw = |(index, countdown): (usize, &Countdown)| {
-let x = left + width * (index as f64 + 0.5);
-let style = format!("--x:{x:.0}px;--y:{y:.0}px;max-width:{:.0}px", width - GAP_PX);
-html! { <span class="mo-flight is-countdown" {style}>{ ring(countdown.timer, "The wait") }{ countdown.text() }</span> }
-};
-shown.into_iter().enumerate().map(draw).collect() } }
+        let width = free / shown.len() as f64;
+        let draw = |(index, countdown): (usize, &Countdown)| {
+            let x = left + width * (index as f64 + 0.5);
+            let style = format!("--x:{x:.0}px;--y:{y:.0}px;max-width:{:.0}px", width - GAP_PX);
+            html! { <span class="mo-flight is-countdown" {style}>{ ring(countdown.timer, "The wait") }{ countdown.text() }</span> }
+        };
+        shown.into_iter().enumerate().map(draw).collect()
+    }
+}
 
 /// Returns the stretch from a wire's end at `(x, y)` to `place`, which has these `bounds`.
 fn inside(place: &Place, bounds: Bounds, (x, y): Point) -> Vec<Point> {
@@ -272,7 +276,7 @@ fn inside(place: &Place, bounds: Bounds, (x, y): Point) -> Vec<Point> {
         }
         Place::Row(_, Spot::Inbox) if y > bounds.bottom => vec![(x, bounds.y())],
         // An actor is too small to hold a record beside its name.
-Place::Row(_, Spot::Inbox | Spot::Head) | Place::Node(_) | Place::Quorum | Place::Above(_) => Vec::new(),
+        Place::Row(_, Spot::Inbox | Spot::Head) | Place::Node(_) | Place::Quorum | Place::Above(_) => Vec::new(),
         _ if (bounds.left + 1.0..bounds.right).contains(&x) => vec![(x, bounds.y())],
         _ => vec![(if x < bounds.x() { x + INSET_PX } else { x - INSET_PX }, y)],
     }
