@@ -48,7 +48,6 @@ pub fn placement(view: &ClusterView, partitions: &[&Headline]) -> Vec<Card> {
             None if leads == 0 => ("Leads none".into(), Tone::Plain),
             None => (format!("Leads {leads}"), Tone::Plain),
         };
-        let state = node.rack.as_ref().map_or(state.clone(), |rack| format!("Rack {rack} · {state}"));
         let party = Party { part: format!("broker:{}", node.id), name: format!("Broker {}", node.id), state, tone };
         Card { name: node.id.to_string(), party, gauge: None, chips }
     };

@@ -13,6 +13,7 @@ pub use self::{
 };
 use crate::{
     Scene,
+    nodes::Nodes,
     place::{Place, Spot},
     system::System,
 };
@@ -73,6 +74,7 @@ pub enum Body {
     Messages(Messages),
     Group(Group),
     Cards(Vec<Card>),
+    Nodes(Nodes),
     Shelf(Shelf),
     Plot(Plot),
     Bands(Vec<Band>),
@@ -329,6 +331,17 @@ impl fmt::Display for Tile {
     }
 }
 
+impl Body {
+    /// Returns the cards of a row of cards or of nodes.
+    pub fn cards(&self) -> Vec<&Card> {
+        match self {
+            Self::Cards(cards) => cards.iter().collect(),
+            Self::Nodes(drawn) => drawn.nodes.iter().map(|node| &node.card).collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
 impl Row {
     pub fn place(&self, spot: Spot) -> Place {
         Place::Row(self.id.clone(), spot)
@@ -358,6 +371,7 @@ impl Row {
                 queues.chain(group.others.iter().map(ToString::to_string)).collect()
             }
             Body::Cards(cards) => cards.iter().map(ToString::to_string).collect(),
+            Body::Nodes(nodes) => nodes.marks(),
             Body::Lines(lines) => lines.iter().map(|line| line.text.clone()).collect(),
             Body::Scene(_) => Vec::new(),
             Body::System(system) => system.marks(),

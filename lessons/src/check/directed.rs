@@ -212,7 +212,8 @@ fn parts(picture: &Picture) -> Vec<String> {
                 parts.extend(group.queues.iter().map(|queue| queue.reader.part.clone()));
                 parts.extend(group.others.iter().map(|other| other.part.clone()));
             }
-            Body::Cards(cards) => {
+            Body::Cards(_) | Body::Nodes(_) => {
+                let cards = row.body.cards();
                 parts.extend(cards.iter().map(|card| card.party.part.clone()));
                 parts.extend(cards.iter().flat_map(|card| &card.chips).map(|chip| chip.part.clone()));
             }

@@ -76,6 +76,7 @@ impl Context<'_> {
             (Source::Group { group, topic, partitions, has_lag }, _) => self.group(group, topic, *partitions, *has_lag),
             (Source::Shares { group }, Some((partition, axis))) => self.shares(group, partition, *axis),
             (Source::Placement { topic }, _) => (Party::default(), self.placement(topic)),
+            (Source::Nodes(selection), _) => (Party::default(), self.nodes(selection)),
             (Source::Metadata { controller, first }, _) => self.metadata(*controller, *first),
             (Source::Files(node), _) => self.files(*node),
             (Source::Scene(scene), _) => (Party::default(), Body::Scene(*scene)),

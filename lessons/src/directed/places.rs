@@ -31,7 +31,9 @@ pub fn parties(row: &Row) -> Vec<(&Party, Place)> {
     let mut parties = vec![(&row.party, Spot::Whole)];
     match &row.body {
         Body::Messages(messages) => parties = vec![(&row.party, Spot::Left), (&messages.other, Spot::Right)],
-        Body::Cards(cards) => parties.extend(cards.iter().map(|card| (&card.party, Spot::Item(card.name.clone())))),
+        Body::Cards(_) | Body::Nodes(_) => {
+            parties.extend(row.body.cards().into_iter().map(|card| (&card.party, Spot::Item(card.name.clone()))))
+        }
         Body::Group(group) => {
             let members = group.queues.iter().map(|queue| &queue.reader).chain(&group.others);
             parties.extend(members.map(|member| (member, Spot::Item(member.part.clone()))));

@@ -7,6 +7,7 @@ use lab_common::{
 };
 use lab_picture::{
     Order,
+    nodes::Selection,
     system::{self, System},
 };
 use lab_runtime::{machine::Time, view::ClusterView};
@@ -92,6 +93,7 @@ pub(super) enum Source {
         controller: NodeId,
         first: i64,
     },
+    Nodes(Selection),
     Files(NodeId),
     Scene(Scene),
     /// The wired picture of the parts with these names, or of all.
@@ -233,6 +235,11 @@ impl Plan {
             }
             "shares" => add(text.into(), Source::Shares { group: name.into() }, Some(above?)),
             "placement" => add(text.into(), Source::Placement { topic: name.into() }, None),
+            // Without a list, it is the name of a declared row.
+            "nodes" if !name.is_empty() => match Selection::parse(name, view) {
+                Ok(selection) => add(kind.into(), Source::Nodes(selection), None),
+                Err(problem) => self.problems.push(format!("in the row {text}, {problem}")),
+            },
             "metadata" => {
                 let first = marks::first_metadata_offset(view);
                 let controllers = view.nodes.iter().filter(|node| node.kind != NodeKind::Broker);

@@ -38,7 +38,7 @@ const STEP_LABELS: [&str; 13] = [
     "reply",
     "hint",
 ];
-const ROWS: [&str; 14] = [
+const ROWS: [&str; 15] = [
     "log",
     "partitions",
     "replicas",
@@ -49,6 +49,7 @@ const ROWS: [&str; 14] = [
     "group",
     "piles",
     "placement",
+    "nodes",
     "metadata",
     "files",
     "scene",

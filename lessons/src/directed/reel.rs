@@ -6,6 +6,7 @@
 
 mod ends;
 mod messages;
+mod nodes;
 mod records;
 mod samples;
 mod scenes;

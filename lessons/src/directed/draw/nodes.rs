@@ -1,6 +1,10 @@
 //! The rows about nodes: where replicas are placed, a controller's metadata log, and a node's files.
 
 use lab_common::id::NodeId;
+use lab_picture::{
+    activity::Channel,
+    nodes::{Nodes, Selection},
+};
 use lab_runtime::view::Headline;
 
 use super::Context;
@@ -17,11 +21,42 @@ impl Context<'_> {
             _ => it.partition.name.topic == topic,
         };
         let mut cards = marks::placement(self.view, &headlines.iter().filter(is_chosen).collect::<Vec<_>>());
+        if self.view.nodes.iter().any(|node| node.rack.is_some()) {
+            return self.renamed(Nodes::in_racks(self.view, cards));
+        }
+
         for card in &mut cards {
             let part = card.party.part.clone();
             self.rename(&mut card.party, &part);
         }
         Body::Cards(cards)
+    }
+
+    pub(super) fn nodes(&self, selection: &Selection) -> Body {
+        let mut drawn = Nodes::of(selection, self.view, &self.plan.opening.view);
+        // A marked line, or the broker that a consumer reads from, could answer the prediction.
+        if self.direction.is_prediction() && !self.has_started {
+            drawn.wires.retain(|wire| wire.channel != Channel::Read);
+            for line in drawn.nodes.iter_mut().flat_map(|node| &mut node.lines) {
+                line.tone = Tone::Plain;
+            }
+        }
+        self.renamed(drawn)
+    }
+
+    fn renamed(&self, mut drawn: Nodes) -> Body {
+        for node in &mut drawn.nodes {
+            if let Some(label) = self.lesson.labels.get(&node.card.name) {
+                node.card.party.name.clone_from(label);
+            }
+        }
+
+        let racks = drawn.racks.iter_mut().map(|(_, party)| party);
+        for party in racks.chain(drawn.nodes.iter_mut().map(|node| &mut node.card.party)) {
+            let part = party.part.clone();
+            self.rename(party, &part);
+        }
+        Body::Nodes(drawn)
     }
 
     pub(super) fn metadata(&self, controller: NodeId, first: i64) -> (Party, Body) {

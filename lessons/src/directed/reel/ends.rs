@@ -47,6 +47,7 @@ impl<'a> Context<'a> {
     /// Returns every flight that the step's picture can draw.
     pub fn cues(&self) -> Vec<Cue> {
         let mut cues = self.hops();
+        self.add_between_nodes(&mut cues);
         for entry in self.entries {
             self.add_records(entry, &mut cues);
             self.add_messages(entry, &mut cues);

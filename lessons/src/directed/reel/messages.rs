@@ -228,7 +228,7 @@ impl Context<'_> {
         let has_topic =
             |it: &Source| matches!(it, Source::Placement { topic } if topic.is_empty() || *topic == partition.topic);
         let row = &self.after(at).picture.rows[self.take.plan.rows.iter().position(|row| has_topic(&row.source))?];
-        let Body::Cards(cards) = &row.body else { return None };
+        let cards = row.body.cards();
 
         let card = cards.iter().find(|card| card.name == broker.to_string())?;
         let chip = card.chips.iter().find(|chip| chip.part == format!("partition:{partition}"));

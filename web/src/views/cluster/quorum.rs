@@ -3,23 +3,20 @@
 use lab_picture::{
     Scene, marks,
     place::Place,
-    rows::{Party, Tile, Tone},
+    quorum::{self, Headcount},
 };
-use lab_runtime::{
-    trace::QuorumRole,
-    view::{ClusterView, ControllerView, DeadlineKind, NodeView, ProcessState},
-};
+use lab_runtime::view::{ClusterView, ControllerView, DeadlineKind, NodeView, ProcessState};
 use yew::prelude::*;
 
 use super::{Cx, asides, buttons::ProcessButtons};
 use crate::{
     base::pace,
-    state::{
-        lab::Aside,
-        model::{self, key::KeyStyle},
-    },
+    state::{lab::Aside, model},
     views::{
-        directed::{tile_class, tone_class, who},
+        directed::{
+            nodes::{majority, metadata_tile},
+            tone_class, who,
+        },
         motion::ring,
     },
 };
@@ -27,7 +24,7 @@ use crate::{
 impl Cx<'_> {
     pub(super) fn controllers(&self, has_logs: bool) -> Html {
         let card = |(node, index): (&NodeView, usize)| {
-            let party = self.voter(node);
+            let party = quorum::voter(node, !self.layout.is_compact);
             let timer = self
                 .timers
                 .get(DeadlineKind::Election, node.id)
@@ -54,38 +51,13 @@ impl Cx<'_> {
         };
         html! {
             <>
+                { Headcount::of_available(self.view).filter(|_| has_logs).map(majority) }
                 <div class={if has_logs { "mp-quorum" } else { "mp-voters" }} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
                     { for model::controllers(self.view).zip(1..).map(card) }
                 </div>
                 if has_logs && self.is_guided && !self.history.ballots().is_empty() { { asides::draw(Aside::Ballots, &self.props.snapshot) } }
             </>
         }
-    }
-
-    /// Returns a controller with its role (KIP-595, KIP-996). A candidate has a dot for each voter, filled if it has its vote.
-    fn voter(&self, node: &NodeView) -> Party {
-        let party = marks::voter(node);
-        let Some(log) = node.controller.as_ref().filter(|it| node.process == ProcessState::Alive && !it.is_observer)
-        else {
-            return party;
-        };
-        let ControllerView { role, epoch, .. } = *log;
-        let in_epoch = if self.layout.is_compact { String::new() } else { format!(", epoch {epoch}") };
-        let votes = log.votes.len().max(1);
-        let dots = "●".repeat(votes) + &"○".repeat(log.voters.len().saturating_sub(votes));
-
-        let (state, tone) = match (role, log.voted_for.filter(|it| *it != node.id)) {
-            // It becomes active once the first record of its epoch is committed (`KafkaRaftClient.maybeFireLeaderChange`).
-            (QuorumRole::Leader, _) if log.active.is_none() => (format!("Elected{in_epoch}"), Tone::Leader),
-            (QuorumRole::Leader, _) => (format!("Active{in_epoch}"), Tone::Leader),
-            (QuorumRole::Follower, _) => (format!("Standby{in_epoch}"), Tone::Plain),
-            (QuorumRole::Prospective, _) => (format!("Pre-vote {dots}"), Tone::Bad),
-            (QuorumRole::Candidate, _) => (format!("Candidate {dots}"), Tone::Bad),
-            (QuorumRole::Unattached, Some(candidate)) => (format!("Voted for {candidate}"), Tone::Plain),
-            (QuorumRole::Unattached, None) => (format!("No leader{in_epoch}"), Tone::Bad),
-            (QuorumRole::Resigned, _) => (format!("Resigned{in_epoch}"), Tone::Bad),
-        };
-        Party { state, tone, ..party }
     }
 
     fn metadata_log(&self, node: &NodeView, log: &ControllerView) -> Html {
@@ -98,19 +70,11 @@ impl Cx<'_> {
             .get(DeadlineKind::Election, node.id)
             .map(|it| format!("Times out in {}", pace::tenths(it.left_ms)));
 
-        let tile = |tile: &Tile| {
-            html! {
-                <li class={classes!("mp-tile", KeyStyle::of(tile.key.as_deref()).class, tile_class(tile.kind))} title={tile.to_string()}>
-                    <small>{ tile.key.clone() }</small><b>{ &tile.value }</b>
-                    if tile_class(tile.kind).is_some() { <span class="hide">{ ", not committed" }</span> }
-                </li>
-            }
-        };
         let shelf = marks::metadata_log(node, marks::first_metadata_offset(self.view));
         html! {
             <>
                 <p><b>{ format!("Epoch {epoch}{}", vote.unwrap_or_default()) }</b><span>{ timer }</span></p>
-                <ul class="mp-metadata" aria-label={format!("Metadata log of controller {}", node.id)} data-part="metadata-log">{ for shelf.tiles.iter().map(tile) }</ul>
+                <ul class="mp-metadata" aria-label={format!("Metadata log of controller {}", node.id)} data-part="metadata-log">{ for shelf.tiles.iter().map(metadata_tile) }</ul>
                 <p><span>{ format!("Metadata log ends at {}", model::number_or_unknown(log.log_end_offset)) }</span>
                     <span>{ format!("Committed to {}", model::number_or_unknown(log.high_watermark)) }</span></p>
             </>

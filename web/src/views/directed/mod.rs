@@ -3,6 +3,7 @@
 mod actors;
 mod geometry;
 mod group;
+pub(crate) mod nodes;
 mod notes;
 mod parts;
 mod records;
@@ -32,7 +33,7 @@ use self::geometry::Geometry;
 pub(crate) use self::{geometry::NARROW_PX, group::FULL_PILE, parts::chip, records::tile_class, system::SystemView};
 use crate::{
     base::{hooks::use_size, icon::Glyph},
-    views::widgets::text::filled,
+    views::{motion::use_revision, widgets::text::filled},
 };
 
 #[derive(Clone, Properties, PartialEq)]
@@ -108,6 +109,8 @@ struct Cx<'a> {
     row: &'a Row,
     premise: &'a Row,
     ending: &'a Row,
+    /// Counts the picture's renders, for a row with a layer of its own.
+    revision: u64,
 }
 
 #[component]
@@ -116,10 +119,11 @@ pub(crate) fn PictureView(props: &PictureProps) -> Html {
     let (width, _) = use_size(&area);
     let geometry = Geometry::new(width, &props.picture, &props.extremes[1]);
     let places = scene::use_places(&area, &props.picture);
+    let revision = use_revision();
     let row = |row: &Row| {
         let [premise, ending] =
             [0, 1].map(|at| props.extremes[at].rows.iter().find(|it| it.id == row.id).unwrap_or(row));
-        Cx { props, geometry: &geometry, places: &places, row, premise, ending }.draw()
+        Cx { props, geometry: &geometry, places: &places, row, premise, ending, revision }.draw()
     };
     let group = |rows: &[Row]| match rows {
         [only] => row(only),
@@ -150,6 +154,7 @@ impl Cx<'_> {
             Body::Messages(messages) => ("dr-talk", self.messages(messages)),
             Body::Group(group) => ("dr-group dr-part", self.group(group)),
             Body::Cards(cards) => ("dr-cards", self.cards(cards)),
+            Body::Nodes(nodes) => ("dr-nodes", self.nodes(nodes)),
             Body::Plot(plot) => ("dr-plot dr-part", self.plot(plot)),
             Body::Bands(bands) => ("dr-bands dr-part", self.bands(bands)),
             Body::Traffic(traffic) => ("dr-traffic", self.traffic(traffic)),

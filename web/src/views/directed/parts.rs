@@ -115,7 +115,7 @@ pub(crate) fn chip(chip: &Chip, emphasis: Classes) -> Html {
     placed_chip(chip, emphasis, None)
 }
 
-fn placed_chip(chip: &Chip, emphasis: Classes, place: Option<String>) -> Html {
+pub(super) fn placed_chip(chip: &Chip, emphasis: Classes, place: Option<String>) -> Html {
     let glyph = match chip.tone {
         Tone::Leader | Tone::NewLeader => Some("crown"),
         Tone::Bad | Tone::Down => Some("alert"),

@@ -8,6 +8,7 @@ pub(crate) mod places;
 mod routes;
 mod step;
 pub(crate) mod system;
+mod tiers;
 mod wires;
 
 use std::rc::Rc;
@@ -28,6 +29,7 @@ pub(crate) use self::{
     flights::with_frames_in_flight,
     routes::Route,
     step::MovingPicture,
+    tiers::Tiers,
     wires::{Wire, WireState},
 };
 use crate::{
@@ -44,6 +46,7 @@ pub(crate) enum Routing {
         onpress: Option<Callback<Wire>>,
     },
     Step(Rc<Surroundings>),
+    Nodes(Tiers),
     /// The routes that a scene has laid. One frame can take several, as a request with markers for two partitions does.
     Scene(Vec<(Flight, Route)>),
     System {
@@ -96,6 +99,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
             Routing::Map { .. } => Vec::from_iter(Route::of_flight(&places, flight)),
             Routing::System { .. } => harness.iter().filter_map(|it| it.route(flight)).collect(),
             Routing::Step(_) => Vec::from_iter(sheet.as_ref().and_then(|sheet| sheet.route(flight))),
+            Routing::Nodes(tiers) => Vec::from_iter(tiers.route(&places, flight)),
             Routing::Scene(laid) => {
                 let own = laid.iter().filter(|(of, _)| of == flight).map(|(_, route)| route.clone());
                 own.chain(through_gate(&places, flight)).collect()
@@ -114,6 +118,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
             ("is-step", sheet.iter().map(Sheet::areas).collect(), sheet.iter().map(Sheet::wires).collect())
         }
         Routing::System { .. } => ("is-system", Html::default(), harness.iter().map(system::Harness::draw).collect()),
+        Routing::Nodes(tiers) => ("is-nodes", Html::default(), tiers.draw(&places)),
         Routing::Scene(_) => ("is-scene", Html::default(), Html::default()),
     };
     // A scene in a step shares the step's frame, whose own layer has the countdowns.

@@ -50,7 +50,7 @@ pub(crate) fn MovingPicture(props: &MovingPictureProps) -> Html {
     let revision = use_revision();
 
     let mut picture = props.picture.clone();
-    let frame = picture.frame.clone().unwrap_or_default();
+    let frame = Rc::new(super::tiers::outside(&picture.frame.clone().unwrap_or_default(), &picture.picture));
     picture.surroundings = props.surroundings.clone();
     let routing = Routing::Step(props.surroundings.clone());
     picture.children = html! { <>{ picture.children }<Layer {routing} {frame} {revision} /></> };
