@@ -86,12 +86,14 @@ pub struct Station {
     pub area: Area,
     /// Whether it is one of several tables that a database transaction writes together.
     pub is_atomic: bool,
+    /// Whether it is a log beside the flow, such as a dead-letter topic that has no reader.
+    pub is_minor: bool,
     pub contents: Contents,
     /// The offsets that a step marks in a partition.
     pub pins: Vec<Pin>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Area {
     Database,
     QueueBroker,

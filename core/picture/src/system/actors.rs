@@ -111,6 +111,9 @@ impl<'a> Source<'a> {
             (process, _) if let Some(state) = marks::process_state(process) => state,
             _ if application.is_some_and(|it| application::state(it).1) => ("Blocked", Tone::Bad),
             _ if application.is_some_and(|it| it.phase == ApplicationPhase::Restoring) => ("Restoring", Tone::Plain),
+            (_, Some(EventKind::Killed)) if topology.is_some_and(|it| it.record.is_none()) => {
+                ("Restarted", Tone::Plain)
+            }
             _ if topology.is_some_and(|it| it.source == SourceKind::Table && it.position.is_none()) => {
                 ("No task", Tone::Plain)
             }
@@ -137,12 +140,12 @@ impl<'a> Source<'a> {
         };
 
         let mut tables = Vec::new();
-        if topology.join.is_some() || work::processors(topology).any(|it| ["count", "sum", "latest"].contains(&it)) {
+        if topology.join.is_some() || work::processors(topology).any(|it| work::AGGREGATIONS.contains(&it)) {
             tables.push(table("store", "State store", topology.stores.iter().collect()));
         }
         let tasks = application.streams.iter().flat_map(|it| &it.tasks);
         let replicas: Vec<&StoreView> = tasks.filter_map(|task| task.replica.as_ref()).collect();
-        if !replicas.is_empty() {
+        if !replicas.is_empty() && application.consumer.process != ProcessState::Down {
             tables.push(table("standby", "Standby replica", replicas));
         }
         tables

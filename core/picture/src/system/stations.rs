@@ -5,7 +5,7 @@ use lab_runtime::{
     trace::{EventKind, GroupEvent, PipelineEvent, ShareOutcome},
     view::{
         ClientView, ConsumerView, DeliveryState, ExternalView, Headline, ProcessState, QueueView, SharePartitionView,
-        TableView,
+        SourceKind, TableView, TopologyView,
     },
 };
 
@@ -30,14 +30,9 @@ impl Source<'_> {
             (0..actors.len()).filter(|at| joins(&actors[*at].name, name) || joins(name, &actors[*at].name)).collect()
         };
         let is_listed = self.chosen.iter().any(|name| self.view.clients.iter().all(|it| it.who().name != name));
-        // Without a lesson's order, a station stands at the mean position of its users, which keeps the wires short.
-        let rank = |area: Area, name: &str, topic: &str| {
-            if is_listed {
-                return self.chosen.iter().position(|it| it == name || it == topic).map(|at| (None, at));
-            }
-            let users = users(name);
-            let mean = (100 * users.iter().sum::<usize>()).checked_div(users.len());
-            Some((Some(area), mean.or(self.chosen.is_empty().then_some(usize::MAX))?))
+        let order = if is_listed { self.chosen.to_vec() } else { self.flow() };
+        let rank = |name: &str, topic: &str| {
+            order.iter().position(|it| it == name || it == topic).or(self.chosen.is_empty().then_some(usize::MAX))
         };
 
         let mut ranked = Vec::new();
@@ -50,7 +45,7 @@ impl Source<'_> {
                 let table = self.table(external, table);
                 if let ([owner], false) = (&users(name)[..], is_shared) {
                     owned.push((*owner, table));
-                } else if let Some(rank) = rank(Area::Database, name, name) {
+                } else if let Some(rank) = rank(name, name) {
                     let party = table.party.clone();
                     let contents = Contents::Rows(table);
                     ranked.push((
@@ -60,6 +55,7 @@ impl Source<'_> {
                             party,
                             area: Area::Database,
                             is_atomic,
+                            is_minor: false,
                             contents,
                             pins: Vec::new(),
                         },
@@ -67,17 +63,14 @@ impl Source<'_> {
                 }
             }
             for it in &external.queues {
-                ranked.extend(rank(Area::QueueBroker, &it.name, &it.name).map(|rank| (rank, queue(external, it))));
+                ranked.extend(rank(&it.name, &it.name).map(|rank| (rank, queue(external, it))));
             }
         }
 
         let headlines = self.view.headline();
         for topic in headlines.chunk_by(|a, b| a.partition.name.topic == b.partition.name.topic) {
-            let own_rank = |it: &Headline| rank(Area::Kafka, &it.partition.name.to_string(), &it.partition.name.topic);
-            // A topic's partitions stay together, whichever members read them.
-            let first = topic.iter().filter_map(own_rank).min();
             for headline in topic.iter().filter(|it| is_drawn(&it.partition.name)) {
-                let rank = if is_listed { own_rank(headline) } else { first };
+                let rank = rank(&headline.partition.name.to_string(), &headline.partition.name.topic);
                 ranked.extend(rank.map(|rank| (rank, self.partition(headline, topic.len() == 1))));
             }
         }
@@ -86,7 +79,51 @@ impl Source<'_> {
             actors[owner].tables.push(table);
         }
         ranked.order_by_key(|(rank, _)| *rank);
+        let areas = Vec::from_iter(ranked.iter().map(|(_, station)| station.area));
+        ranked.order_by_key(|(_, station)| areas.iter().position(|area| *area == station.area));
         ranked.into_iter().map(|(_, station)| station).collect()
+    }
+
+    /// Returns the topics, tables and queues that each drawn client uses, its inputs first.
+    fn flow(&self) -> Vec<String> {
+        let read = |consumer: &ConsumerView| Vec::from_iter(consumer.positions.iter().map(|it| it.name.topic.clone()));
+        let mut names = Vec::new();
+        for client in self.clients() {
+            match client {
+                ClientView::Producer(producer) => names.extend(self.written_topics(producer)),
+                ClientView::Consumer(consumer) => names.extend(read(consumer)),
+                ClientView::Application(application) if let Some(it) = &application.topology => {
+                    names.extend(
+                        [&it.inputs, &it.joined, &it.tables, &it.queues, &it.outputs].into_iter().flatten().cloned(),
+                    );
+                    names.extend(
+                        it.retry_topics
+                            .iter()
+                            .map(|(topic, _)| topic)
+                            .chain(&it.dead_letter)
+                            .chain(&it.changelog)
+                            .cloned(),
+                    );
+                }
+                ClientView::Application(it) => names.extend(read(&it.consumer).into_iter().chain([it.into.clone()])),
+            }
+        }
+        names
+    }
+
+    /// Whether no client subscribes to `topic` or keeps its state there.
+    fn is_minor(&self, topic: &String) -> bool {
+        let is_used = |it: &TopologyView| {
+            it.inputs.contains(topic) || it.source != SourceKind::Table && it.changelog.as_ref() == Some(topic)
+        };
+        let is_read = |consumer: &ConsumerView| consumer.positions.iter().any(|it| it.name.topic == *topic);
+        !self.view.clients.iter().any(|client| match client {
+            ClientView::Producer(producer) => self.written_topics(producer).contains(topic),
+            ClientView::Consumer(consumer) => is_read(consumer),
+            ClientView::Application(it) => {
+                it.into == *topic || it.topology.as_deref().map_or(is_read(&it.consumer), is_used)
+            }
+        })
     }
 
     fn is_atomic(&self, table: &String) -> bool {
@@ -150,6 +187,7 @@ impl Source<'_> {
             name: name.to_string(),
             party: Party { part: format!("partition:{name}"), name: title, state: state.into(), tone },
             area: Area::Kafka,
+            is_minor: self.is_minor(&name.topic),
             is_atomic: false,
             pins: Vec::new(),
             contents: Contents::Records(tiles.into_iter().map(stored).collect(), has_earlier),
@@ -225,6 +263,7 @@ fn queue(broker: &ExternalView, queue: &QueueView) -> Station {
         name: queue.name.clone(),
         party: external_party("queue", &queue.name, broker, state),
         area: Area::QueueBroker,
+        is_minor: false,
         is_atomic: false,
         pins: Vec::new(),
         contents: Contents::Records(messages.collect(), false),

@@ -32,12 +32,32 @@ impl Source<'_> {
             let is_running = matches!(who.process, ProcessState::Alive | ProcessState::Stopping);
             let mut harness = Harness { source: self, partitions, actor: &actor.name, is_running, wires: &mut wires };
             match client {
-                ClientView::Producer(producer) => harness.producer(producer),
+                ClientView::Producer(producer) => {
+                    self.written_topics(producer).iter().for_each(|it| harness.write_topic(it))
+                }
                 ClientView::Consumer(consumer) => harness.consumer(consumer, &[]),
                 ClientView::Application(application) => harness.application(application),
             }
         }
         wires
+    }
+
+    pub(super) fn written_topics(&self, producer: &ProducerView) -> Vec<String> {
+        let planned = self.planned_writes.iter().filter(|(name, _)| *name == producer.name).map(|(_, topic)| topic);
+        let past = producer.acked_offsets.iter().map(|(partition, _)| &partition.topic);
+        planned.chain(past).chain(producer.batches.iter().map(|batch| &batch.name.topic)).cloned().collect()
+    }
+
+    /// Returns the record that a share consumer is processing, or else one that a leader has locked for it (KIP-932).
+    pub(super) fn acquired(&self, consumer: &ConsumerView) -> Option<(TopicPartition, i64)> {
+        if let Some(held) = consumer.share.as_ref()?.held.first() {
+            return Some((held.partition.clone(), held.offset));
+        }
+        let member = consumer.member_id.as_ref()?;
+        self.view.share_partitions(consumer.group_id.as_ref()?).iter().find_map(|share| {
+            let locked = share.ranges.iter().find(|it| it.lock.as_ref().is_some_and(|(holder, _)| holder == member))?;
+            Some((share.name.clone(), locked.first))
+        })
     }
 
     /// Returns the other members of a consumer's group that are running.
@@ -49,9 +69,6 @@ impl Source<'_> {
 
 /// Returns the offset of the record that `consumer` is processing in `partition`, or else will read next.
 pub(super) fn position(consumer: &ConsumerView, partition: &TopicPartition) -> Option<i64> {
-    if let Some(share) = &consumer.share {
-        return share.held.iter().find(|it| it.partition == *partition).map(|it| it.offset);
-    }
     let current = consumer.working_on.as_ref().filter(|(name, _)| name == partition).map(|(_, offset)| *offset);
     let next = consumer.positions.iter().find(|it| it.name == *partition).map(|it| it.position);
     current.or(next).filter(|offset| *offset >= 0)
@@ -84,14 +101,6 @@ impl Harness<'_> {
         }
     }
 
-    fn producer(&mut self, producer: &ProducerView) {
-        let planned = self.source.planned_writes.iter().filter(|(name, _)| *name == producer.name).map(|it| &it.1);
-        let past = producer.acked_offsets.iter().map(|(partition, _)| &partition.topic);
-        for topic in planned.chain(past).chain(producer.batches.iter().map(|batch| &batch.name.topic)) {
-            self.write_topic(topic);
-        }
-    }
-
     /// Joins a consumer to its partitions or, while it has none, loosely to those of its `topics` that have no reader.
     fn consumer(&mut self, consumer: &ConsumerView, topics: &[&String]) {
         for partition in self.partitions {
@@ -99,7 +108,13 @@ impl Harness<'_> {
             let is_awaited = consumer.positions.is_empty() && topics.contains(&&partition.topic);
             let is_taken = consumer.share.is_none() && self.source.peers(consumer).any(|it| is_assigned(it, partition));
             if is_own && self.is_running || (is_own || is_awaited) && !is_taken {
-                self.read(partition.to_string(), position(consumer, partition), is_own);
+                let offset = match consumer.share {
+                    Some(_) => {
+                        self.source.acquired(consumer).filter(|(name, _)| name == partition).map(|(_, offset)| offset)
+                    }
+                    None => position(consumer, partition),
+                };
+                self.read(partition.to_string(), offset, is_own);
             }
         }
 
@@ -121,6 +136,13 @@ impl Harness<'_> {
             return service.calls.iter().for_each(|callee| self.write(callee.clone()));
         }
 
+        // An instance that is down has no wires once the others have all its work.
+        let peers = Vec::from_iter(self.source.peers(consumer));
+        let is_replaced = consumer.positions.iter().all(|own| peers.iter().any(|peer| is_assigned(peer, &own.name)));
+        if consumer.process == ProcessState::Down && !peers.is_empty() && is_replaced {
+            return;
+        }
+
         let retry_topics = || topology.retry_topics.iter().map(|(topic, _)| topic);
         let input = topology.inputs.first().cloned().unwrap_or_default();
         match topology.source {
@@ -131,7 +153,7 @@ impl Harness<'_> {
             // Only one worker runs the task that reads a table.
             SourceKind::Table => {
                 let has_task = self.is_running && !consumer.positions.is_empty();
-                if !has_task && self.source.peers(consumer).any(|peer| !peer.positions.is_empty()) {
+                if !has_task && peers.iter().any(|peer| !peer.positions.is_empty()) {
                     return;
                 }
                 self.read(input, None, true);

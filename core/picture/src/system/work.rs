@@ -11,6 +11,8 @@ use crate::{
     rows::{Tile, TileKind, Tone},
 };
 
+pub(super) const AGGREGATIONS: [&str; 3] = ["count", "sum", "latest"];
+
 impl Source<'_> {
     pub(super) fn work(&self, client: &ClientView) -> Option<Work> {
         match client {
@@ -25,7 +27,7 @@ impl Source<'_> {
 
     fn consumer_work(&self, consumer: &ConsumerView) -> Option<Work> {
         let held = consumer.share.as_ref().and_then(|share| share.held.first());
-        let current = held.map(|it| (it.partition.clone(), it.offset)).or_else(|| consumer.working_on.clone());
+        let current = self.acquired(consumer).or_else(|| consumer.working_on.clone());
         let mut own = self.events.iter().rev().filter(|event| event.node == consumer.id && consumer.share.is_none());
         let last = own.find_map(|event| match &event.kind {
             EventKind::RecordsRead { partition, to, .. } => Some((partition.clone(), *to)),
@@ -38,6 +40,7 @@ impl Source<'_> {
         let text = match held {
             _ if is_done => format!("{} read", consumer.read),
             Some(held) if held.delivery_count > 1 => format!("Delivery {}", held.delivery_count),
+            None if consumer.share.is_some() => "Locked".into(),
             _ => progress(consumer).into(),
         };
         Some(Work { input, is_done, text, tone: Tone::Plain })
@@ -51,9 +54,10 @@ impl Source<'_> {
         let (text, tone) = match &record.exception {
             Some(exception) => (exception.split(':').next().unwrap_or_default().to_owned(), Tone::Bad),
             None if is_down && is_done => return None,
-            None if is_down => ("Interrupted".into(), Tone::Bad),
+            None if is_down => ("Not done".into(), Tone::Bad),
             None if is_done => self.result(application, topology, record),
             None if record.attempt > 1 => (format!("Attempt {}", record.attempt), Tone::Plain),
+            None if let Some(sum) = self.addition(application, topology, record) => (sum, Tone::Plain),
             // The processing time passes before the first processor, whose condition may not even hold.
             None => {
                 let step = record.step.filter(|step| *step > 0).and_then(|step| topology.steps.get(step));
@@ -98,10 +102,11 @@ impl Source<'_> {
                 format!("→ key {}", marks::shortened(key))
             }
             Some(PipelineEvent::Emitted { record: RecordPreview { value: Some(value), .. }, .. })
-                if marks::shortened(value) != marks::shortened(&input.value) =>
+                if topology.connector.is_none() && marks::shortened(value) != marks::shortened(&input.value) =>
             {
                 format!("→ {}", marks::shortened(value))
             }
+            _ if topology.tables.is_empty() && !topology.outputs.is_empty() => "Sent".into(),
             _ => "Done".into(),
         };
         (text, Tone::Plain)
@@ -110,7 +115,8 @@ impl Source<'_> {
     /// Returns the key in the state store that an application's last record has changed, if that is certain.
     pub(super) fn aggregated_key(&self, application: &ApplicationView) -> Option<String> {
         let topology = application.topology.as_deref()?;
-        let record = topology.record.as_ref().filter(|record| record.step.is_none())?;
+        let aggregation = processors(topology).position(|it| AGGREGATIONS.contains(&it))?;
+        let record = topology.record.as_ref().filter(|record| record.step.is_none_or(|step| step > aggregation))?;
         match self.outcome(application) {
             Some(PipelineEvent::Dropped { .. }) => None,
             Some(PipelineEvent::Emitted { target, record, .. }) if Some(target) == topology.changelog.as_ref() => {
@@ -141,7 +147,7 @@ impl Source<'_> {
 }
 
 fn progress(consumer: &ConsumerView) -> &'static str {
-    if consumer.process == ProcessState::Paused { "Held" } else { "Working…" }
+    if consumer.process == ProcessState::Paused { "Held" } else { "Working" }
 }
 
 /// Returns the kind of each processor, such as `filter`.

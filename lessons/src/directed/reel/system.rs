@@ -85,11 +85,10 @@ impl Occasion<'_> {
         )
     }
 
-    /// Returns the last records that `broker` has at `offsets`. Transaction markers are not drawn.
+    /// Returns the first records that `broker` has at `offsets`. Transaction markers are not drawn.
     fn tiles(&self, partition: &TopicPartition, broker: NodeId, offsets: RangeInclusive<i64>) -> Vec<Tile> {
-        let newest = offsets.rev().take(MAX_COLUMNS as usize);
-        let tiles = newest.filter_map(|offset| self.cx.stored(self.entry.event.at, partition, broker, offset));
-        tiles.filter(|tile| tile.kind != TileKind::Marker).collect()
+        let tiles = offsets.filter_map(|offset| self.cx.stored(self.entry.event.at, partition, broker, offset));
+        tiles.filter(|tile| tile.kind != TileKind::Marker).take(MAX_COLUMNS as usize).collect()
     }
 
     fn log(&self, kind: &EventKind) -> Option<Vec<Cue>> {
@@ -105,7 +104,10 @@ impl Occasion<'_> {
             }
             _ => return None,
         };
-        tiles.into_iter().map(|tile| self.arrival(carrying(frame, tile), from, to)).collect()
+
+        // A batch travels as one stack, with its first record on top.
+        let offsets = tiles.first()?.offset..tiles.last()?.offset + 1;
+        Some(vec![self.arrival(Transfer { offsets, ..carrying(frame, tiles[0].clone()) }, from, to)?])
     }
 
     /// Returns the records that a leader locks for a member or writes to the dead-letter topic, or a member's

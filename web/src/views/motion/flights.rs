@@ -6,7 +6,7 @@ use lab_common::id::NodeId;
 use lab_picture::{
     activity::{Channel, Content, Transfer, is_drawn},
     frame::{BEFORE_CUT, Flight, Frame},
-    marks,
+    marks, system,
 };
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
@@ -173,7 +173,12 @@ impl Moving<'_> {
             Content::Tile(tile) => {
                 let key = KeyStyle::of(tile.key.as_deref());
                 let content = html! { <>if tile.key.is_some() { <i>{ key.letter }</i> }{ &tile.value }</> };
-                (classes!("is-record", "is-tile", key.class, tile_class(tile.kind)), content)
+                let is_batch =
+                    self.flight.to.spot_in(system::ROW).is_some() && transfer.offsets.clone().nth(1).is_some();
+                (
+                    classes!("is-record", "is-tile", is_batch.then_some("is-stack"), key.class, tile_class(tile.kind)),
+                    content,
+                )
             }
             Content::Message { text, tone } => (classes!("is-message", tone_class(*tone)), text.clone().into()),
             Content::Partition => {

@@ -11,11 +11,16 @@ use crate::views::directed::geometry::{NARROW_PX, text_width};
 const ACTOR_PX: f64 = 140.0;
 const CONTROLLED_ACTOR_PX: f64 = 165.0;
 const LOG_PX: f64 = 190.0;
-const TABLE_PX: f64 = 156.0;
+/// The width in a line of a table, and of a minor log.
+const SMALL_PX: f64 = 150.0;
+/// The number of lines of text that a column of actors has space for.
+const COLUMN_LINES: usize = 26;
 /// The space between two stations, and around those of an area.
 const SPACING_PX: f64 = 12.0;
 /// The width of a log apart from its records: its padding, the mark of earlier records, and the free slot.
-const LOG_FRAME_PX: (f64, f64) = (66.0, 32.0);
+const LOG_FRAME_PX: (f64, f64) = (62.0, 16.0);
+/// The width of the name that stands before a log in a wide column.
+const NAME_PX: f64 = 104.0;
 
 pub(super) struct Layout {
     pub is_upright: bool,
@@ -29,43 +34,54 @@ pub(super) struct Layout {
 impl Layout {
     pub fn new(system: &System, width: f64, has_controls: bool) -> Self {
         let stations = system.stations.len();
-        let tables = system.stations.iter().filter(|it| matches!(it.contents, Contents::Rows(_))).count();
+        let small = system.stations.iter().filter(|it| it.is_minor || matches!(it.contents, Contents::Rows(_))).count();
         let areas = system.stations.chunk_by(|a, b| a.area == b.area).count();
-        let free = width - TABLE_PX * tables as f64 - SPACING_PX * (stations + 2 * areas - stations.min(1)) as f64;
-        let level_log_px = free / (stations - tables).max(1) as f64;
+        let free = width - SMALL_PX * small as f64 - SPACING_PX * (stations + 2 * areas - stations.min(1)) as f64;
+        let level_log_px = free / (stations - small).max(1) as f64;
 
         let is_narrow = width < NARROW_PX;
         let actor_px = if has_controls { CONTROLLED_ACTOR_PX } else { ACTOR_PX };
         let is_upright = is_narrow || level_log_px < LOG_PX || width < actor_px * system.actors.len() as f64;
-        let held = system.actors.iter().map(|actor| actor.tables.len()).sum::<usize>();
-        Self {
-            is_upright,
-            is_narrow,
-            log_px: if is_upright { 0.46 * width } else { level_log_px },
-            log_lines: if is_narrow { (6 / stations.max(1)).clamp(1, 4) } else { 1 },
-            table_rows: match system.actors.len() + 2 * held {
-                _ if !is_upright => 4,
-                ..=6 => 4,
-                7 => 3,
-                _ => 2,
-            },
-        }
+        let log_px = match () {
+            () if is_narrow => 0.42 * width,
+            () if is_upright => 0.5 * width,
+            () => level_log_px,
+        };
+        let log_lines =
+            if is_narrow { (7_usize.saturating_sub(2 * small) / (stations - small).max(1)).clamp(1, 3) } else { 1 };
+
+        let tables: usize = system.actors.iter().map(|actor| actor.tables.len()).sum();
+        let spare_lines = COLUMN_LINES.saturating_sub(3 * system.actors.len() + 2 * tables);
+        let table_rows = if is_upright { (spare_lines / tables.max(1)).clamp(2, 4) } else { 4 };
+        Self { is_upright, is_narrow, log_px, log_lines, table_rows }
     }
 
     pub fn style(&self) -> String {
-        format!("--log:{:.0}px;--table:{TABLE_PX}px;--lines:{}", self.log_px, self.log_lines)
+        format!("--log:{:.0}px;--small:{SMALL_PX}px;--name:{NAME_PX}px;--lines:{}", self.log_px, self.log_lines)
     }
 
     pub fn tile_px(&self, tile: &Tile) -> f64 {
         let (font_px, least) = if self.is_narrow { (13.0, 40.0) } else { (14.0, 54.0) };
         let key_px = text_width(tile.key.as_deref().unwrap_or_default(), 13.0).min(2.0 * least);
-        (text_width(&tile.value, font_px).max(key_px) + 6.0).max(least).round()
+        let ems = tile.value.chars().map(|letter| match letter {
+            'A'..='Z' | 'm' | 'w' => 0.8,
+            'i' | 'j' | 'l' | ' ' | '.' | ',' | ':' | '"' | '{' | '}' => 0.38,
+            _ => 0.58,
+        });
+        ((ems.sum::<f64>() * font_px).max(key_px) + 6.0).max(least).round()
     }
 
     /// Returns the number of the oldest records of `station` that do not fit.
     pub fn folded(&self, station: &Station) -> usize {
         let Contents::Records(records, _) = &station.contents else { return 0 };
-        let line_px = self.log_px - if self.is_narrow { LOG_FRAME_PX.1 } else { LOG_FRAME_PX.0 };
+        let line_px = match () {
+            () if self.is_narrow => self.log_px - LOG_FRAME_PX.1,
+            () if self.is_upright => self.log_px - LOG_FRAME_PX.0 - NAME_PX,
+            () if station.is_minor => SMALL_PX - LOG_FRAME_PX.0,
+            () => self.log_px - LOG_FRAME_PX.0,
+        };
+        let most_lines = if station.is_minor { 1 } else { self.log_lines };
+
         let mut lines = 1;
         let mut used = 0.0;
         let fits = |record: &&Stored| {
@@ -75,12 +91,12 @@ impl Layout {
                 used = 0.0;
             }
             used += px;
-            lines <= self.log_lines
+            lines <= most_lines
         };
         records.len() - records.iter().rev().take_while(fits).count()
     }
 
     pub fn record_px(&self, record: &Stored) -> f64 {
-        self.tile_px(&record.tile).max(text_width(&record.remark, 12.0).round())
+        self.tile_px(&record.tile).max(text_width(&record.remark, 12.5).round())
     }
 }

@@ -2,7 +2,7 @@
 
 use lab_lessons::Part;
 use lab_picture::{
-    rows::{Party, Pin, Tile},
+    rows::{Party, Pin, Tile, Tone},
     system::{Actor, Contents, Station, Stored, Table, TableRow, Work},
 };
 use yew::prelude::*;
@@ -51,8 +51,12 @@ impl Drawing<'_> {
             |(name, value): &(String, Option<String>)| html! { <li><span>{ name }</span><b>{ value.clone() }</b></li> };
         let table = |table: &Table| html! { <div class={classes!("sy-held", tone_class(table.party.tone))}>{ self.table(table) }</div> };
 
+        let work = match &actor.work {
+            Some(work) => self.work(work),
+            None => html! { if party.tone == Tone::Plain { <small>{ "Idle" }</small> } },
+        };
         let only_writes = actor.clients.len() == 1 && party.part.starts_with("producer");
-        let weight = if only_writes { 2 } else { 3 + usize::from(!actor.tables.is_empty()) + actor.stages.len() / 2 };
+        let weight = if only_writes { 2 } else { 3 + actor.tables.len() * 3 / 2 + actor.stages.len().min(3) };
         html! {
             <div key={name.clone()} class={classes!("dr-row", "dr-part", "sy-part", "sy-actor", tone_class(party.tone), lit)} style={format!("--weight:{weight}")}
                 data-part={party.part.clone()} data-place={part_place(self.index(name)).to_string()}>
@@ -60,7 +64,7 @@ impl Drawing<'_> {
                     { title(party, &[]) }
                     <div class="sy-tables">{ for actor.tables.iter().map(table) }</div>
                     if !actor.stages.is_empty() { <ol class="sy-stages">{ for actor.stages.iter().map(stage) }</ol> }
-                    if !only_writes { <div class="sy-work">{ actor.work.as_ref().map(|work| self.work(work)) }</div> }
+                    if !only_writes { <div class="sy-work">{ work }</div> }
                 </div>
                 <>{ for extras }</>
                 { self.spot(name) }
@@ -116,7 +120,7 @@ impl Drawing<'_> {
         let topic = name.rsplit_once('-').map_or(name.as_str(), |(topic, _)| topic);
         let lit = self.lit(&["partition", "topic", "queue"], &[name, topic]);
         html! {
-            <div class={classes!("dr-row", "dr-part", "sy-part", kind, tone_class(party.tone), lit)} data-part={party.part.clone()} data-place={part_place(index).to_string()}>{ contents }</div>
+            <div class={classes!("dr-row", "dr-part", "sy-part", kind, station.is_minor.then_some("is-minor"), tone_class(party.tone), lit)} data-part={party.part.clone()} data-place={part_place(index).to_string()}>{ contents }</div>
         }
     }
 
@@ -140,9 +144,10 @@ impl Drawing<'_> {
         let behind = self.props.system.wires.iter().filter_map(|wire| wire.offset).filter(|offset| *offset < first);
         let earlier = folded.iter().map(|it| it.tile.offset).chain(behind);
         let earlier = Vec::from_iter(earlier.map(|offset| record_place(index, Some(offset)).to_string())).join(" ");
+        let count = if has_earlier { "…".into() } else { format!("+{}", folded.len()) };
         html! {
             <ol class="sy-records">
-                if has_earlier || !folded.is_empty() { <li class="sy-earlier" data-place={earlier}>{ "…" }</li> }
+                if has_earlier || !folded.is_empty() { <li class="sy-earlier" data-place={earlier}>{ count }</li> }
                 <>{ for shown.iter().map(record) }</>
                 <li class={classes!("sy-slot", pinned(None))} data-place={record_place(index, None).to_string()} />
             </ol>
