@@ -7,4 +7,5 @@ mod presets;
 mod rules;
 mod steps;
 mod stories;
+mod systems;
 mod text;

@@ -26,7 +26,7 @@ use lab_sim::sim::timeline;
 
 use crate::{
     rules::{self, Commitments, Verdict, require},
-    text,
+    systems, text,
 };
 
 /// Shorter than any flight.
@@ -105,6 +105,10 @@ fn check_places(flight: &Flight, picture: &Picture, view: &ClusterView) -> Verdi
             continue;
         };
         let row = picture.rows.iter().find(|row| row.id == *id).ok_or("its row is not drawn")?;
+        if let Body::System(system) = &row.body {
+            return systems::check_flight(system, flight);
+        }
+
         let party = places::parties(row).into_iter().find(|(_, it)| it == place).map_or(&row.party, |(party, _)| party);
         // An inbox continues its row's message, and a pin stands for the coordinator.
         let is_stand_in = *spot == Spot::Inbox || transfer.channel == Channel::Commit && !is_start;
