@@ -94,8 +94,8 @@ pub(crate) struct RawRow {
 pub(crate) struct RawItem {
     /// The label of its line in `## row.NAME`.
     pub name: Text,
-    /// The pattern of the events for which a message is drawn. A stream without a `value` has the rate of their records
-    /// in the last 3 s, which its label shows as `{per_second}`.
+    /// The pattern of the events for which a message is drawn. A stream has the rate of their records in the last 3 s,
+    /// times its `value` if it has one. Its label shows that as `{per_second}`.
     pub at: Option<Text>,
     /// `left` or `right`. A message without it is a local event. In a `link`, the actor that receives a stream.
     pub to: Option<Text>,

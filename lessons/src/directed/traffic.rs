@@ -35,8 +35,11 @@ pub(crate) struct Rate {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Measure {
     Value(Expr),
-    /// The records per second of the recent events that match this pattern.
-    Events(Expr),
+    /// The records per second of the recent events that match `at`, or their bytes if a record has a `size`.
+    Events {
+        at: Expr,
+        size: Option<Expr>,
+    },
 }
 
 impl Traffic {

@@ -16,7 +16,7 @@ impl Context<'_> {
     pub(super) fn traffic(&self, key: &str, declared: &traffic::Traffic) -> Traffic {
         let limit = |name: &str| {
             let mut limits = declared.limits.iter().filter(|(_, limited)| limited == name);
-            limits.find_map(|(limit, _)| self.rate(key, limit))
+            limits.find_map(|(limit, _)| self.rate(key, limit, false))
         };
 
         let mut stations = Vec::new();
@@ -36,8 +36,9 @@ impl Context<'_> {
 
         let mut streams = Vec::new();
         for &(ref stream, [from, to]) in &declared.streams {
-            let has_ends = [from, to].iter().all(|end| stations[*end].card.party.tone != Tone::Absent);
-            if let Some(rate) = self.rate(key, stream).filter(|_| has_ends) {
+            let ends = [from, to].map(|end| stations[end].card.party.tone);
+            let rate = self.rate(key, stream, ends.contains(&Tone::Down));
+            if let Some(rate) = rate.filter(|_| !ends.contains(&Tone::Absent)) {
                 streams.push(Stream { from, to, rate, limit: limit(&stream.item.name) });
             }
         }
@@ -45,13 +46,15 @@ impl Context<'_> {
     }
 
     /// Draws a stream or limit that has a value, from its line `- NAME: Label | If good | If bad`.
-    fn rate(&self, key: &str, traffic::Rate { item, measure }: &traffic::Rate) -> Option<Rate> {
+    fn rate(&self, key: &str, traffic::Rate { item, measure }: &traffic::Rate, is_down: bool) -> Option<Rate> {
         if !self.is_present(item) {
             return None;
         }
         let value = match measure {
+            // An average would show traffic for some seconds after a crash.
+            _ if is_down => 0,
             Measure::Value(value) => self.value(value).as_int()?,
-            Measure::Events(pattern) => self.records_per_second(pattern),
+            Measure::Events { at, size } => self.per_second(at, size.as_ref().map_or(1, |size| self.amount(size))),
         };
 
         let texts = fields(self.lesson.words.label(key, &item.name).unwrap_or_default());
@@ -66,7 +69,7 @@ impl Context<'_> {
         Some(Rate { value: value.max(0), text: self.variables.fill_known_sentences(&text), tone })
     }
 
-    fn records_per_second(&self, pattern: &Expr) -> i64 {
+    fn per_second(&self, pattern: &Expr, record_size: i64) -> i64 {
         let events = occurrences(pattern, &self.variables.scope(&self.progress.evidence)).unwrap_or_default();
         let mut records = 0;
         for event in events.iter().filter(|it| self.view.at.ms_since(it.at) < WINDOW_SECONDS as u64 * 1000) {
@@ -76,7 +79,7 @@ impl Context<'_> {
         }
 
         // Only a stream without any records may look idle.
-        ((records + WINDOW_SECONDS / 2) / WINDOW_SECONDS).max(records.min(1))
+        (record_size.saturating_mul(records).saturating_add(WINDOW_SECONDS / 2) / WINDOW_SECONDS).max(records.min(1))
     }
 
     fn amount(&self, expr: &Expr) -> i64 {

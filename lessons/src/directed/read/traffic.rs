@@ -48,9 +48,9 @@ impl Reader<'_> {
     }
 
     fn rate(&mut self, item: &RawItem, names: &[String]) -> Option<Rate> {
-        let measure = match (&item.value, &item.at) {
-            (None, Some(pattern)) => Measure::Events(self.pattern(pattern, names)?.0),
-            _ => Measure::Value(self.required_expr(&item.name, &item.value, "value", names)?),
+        let measure = match &item.at {
+            Some(at) => Measure::Events { at: self.pattern(at, names)?.0, size: self.optional(&item.value, names) },
+            None => Measure::Value(self.required_expr(&item.name, &item.value, "value", names)?),
         };
         Some(Rate { item: self.plain_card(item, names), measure })
     }

@@ -113,7 +113,16 @@ fn matters(deadline: &Deadline, ending: &Sample, ends_wait: bool) -> bool {
     let has_row = || matches!(place(deadline, &ending.picture, &ending.view), Place::Row(..));
     let has_commit =
         |body: &Body| matches!(body, Body::Log(log) if log.pins.iter().any(|pin| pin.part == "committed-offset"));
+    let omits_subject = |body: &Body| match body {
+        Body::Traffic(traffic) => traffic
+            .stations
+            .iter()
+            .all(|it| places::process(&ending.view, &it.card.party.part) != Some(deadline.subject)),
+        _ => false,
+    };
     match deadline.kind {
+        // A link names every actor of its step. The timer of another would give a hidden fault away.
+        _ if ending.picture.rows.iter().any(|row| omits_subject(&row.body)) && !has_row() => false,
         // These recur, and so also coincide with changes that they have not caused.
         DeadlineKind::AutoCommit => ends_wait && ending.picture.rows.iter().any(|row| has_commit(&row.body)),
         DeadlineKind::Request | DeadlineKind::Linger => has_row(),

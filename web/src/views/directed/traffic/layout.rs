@@ -36,7 +36,7 @@ impl Layout<'_> {
     /// Returns the height that the row needs.
     pub fn least_height(&self) -> f64 {
         if self.is_narrow {
-            (0..self.stages()).map(|stage| self.depth(stage) + 32.0 * self.gap_share(stage)).sum()
+            (0..self.stages()).map(|stage| self.depth(stage) + 40.0 * self.gap_share(stage)).sum()
         } else {
             (self.most_in_stage() as f64 * 50.0).max(120.0)
         }
@@ -103,7 +103,13 @@ impl Layout<'_> {
             return (self.length * 0.56 / self.stages() as f64).min(190.0);
         }
         let has_content = self.in_stage(stage).any(|it| it.pile.is_some() || it.card.gauge.is_some());
-        if has_content && self.in_stage(stage).count() > 1 { 58.0 } else { 40.0 }
+        if has_content && self.in_stage(stage).count() > 1 {
+            62.0
+        } else if has_content {
+            48.0
+        } else {
+            40.0
+        }
     }
 
     /// Returns the relative length of the gap after `stage`. Wires that fan out or in need more.

@@ -4,7 +4,7 @@ mod layout;
 
 use std::fmt::Write;
 
-use lab_lessons::directed::picture::{Note, Rate, Traffic};
+use lab_lessons::directed::picture::{Note, Rate, Station, Traffic};
 use yew::prelude::*;
 
 use self::layout::{End, Layout};
@@ -21,9 +21,12 @@ const MAX_PILE: i64 = 1000;
 
 impl Cx<'_> {
     pub(super) fn traffic(&self, traffic: &Traffic) -> Html {
-        let cards = traffic.stations.iter().map(|station| &station.card);
-        let emphasis: Vec<Classes> =
-            cards.map(|it| classes!(self.lit(&it.party.part), self.is_noted(&it.name).then_some("is-noted"))).collect();
+        let mut emphasis = Vec::new();
+        for Station { card, .. } in &traffic.stations {
+            let note = self.row.notes.iter().rfind(|note| note.is_due && note.item.as_ref() == Some(&card.name));
+            emphasis
+                .push((classes!(self.lit(&card.party.part), note.map(|_| "is-noted")), note.and_then(|it| it.number)));
+        }
         html! { <TrafficView traffic={traffic.clone()} is_narrow={self.geometry.is_narrow} {emphasis} /> }
     }
 
@@ -43,8 +46,8 @@ impl Cx<'_> {
 struct Props {
     traffic: Traffic,
     is_narrow: bool,
-    /// The classes of each station.
-    emphasis: Vec<Classes>,
+    /// The classes of each station, and the number of its callout.
+    emphasis: Vec<(Classes, Option<usize>)>,
 }
 
 #[component]
@@ -80,16 +83,19 @@ fn TrafficView(props: &Props) -> Html {
 }
 
 impl Layout<'_> {
-    fn station(&self, index: usize, emphasis: Classes) -> Html {
+    fn station(&self, index: usize, (emphasis, callout): (Classes, Option<usize>)) -> Html {
         let station = &self.traffic.stations[index];
         let party = &station.card.party;
         let (middle, lane) = self.lane(index);
         let size = (lane - 5.0).min(if self.is_narrow { 300.0 } else { 170.0 });
         let span = self.span(station.stage);
-        let aspect = if self.is_narrow { 6.0 } else { (span.1 - span.0) / (size - 50.0).max(20.0) };
+        // A wide station has its pile beside its name, and any other below it.
+        let is_wide = size > 200.0;
+        let (width, height) = self.point(span.1 - span.0, size);
+        let aspect = if is_wide { width / 2.0 / height } else { width / (height - 40.0).max(20.0) };
         html! {
-            <div class={classes!("tf-station", "dr-card", "dr-part", tone_class(party.tone), (size > 200.0).then_some("is-wide"), emphasis)}
-                style={self.rectangle(span, (middle, size))} data-part={party.part.clone()}>
+            <div class={classes!("tf-station", "dr-card", "dr-part", tone_class(party.tone), is_wide.then_some("is-wide"), emphasis)}
+                style={self.rectangle(span, (middle, size))} data-part={party.part.clone()} data-callout={callout.map(|it| it.to_string())}>
                 { who(party) }
                 if let Some(percent) = station.card.gauge { <span class="dr-gauge"><i style={format!("width:{percent}%")} /></span> }
                 { station.pile.map(|(waiting, most)| pile(waiting, most, aspect)) }
