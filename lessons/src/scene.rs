@@ -145,7 +145,7 @@ pub(crate) fn parts(scene: Scene) -> &'static [&'static str] {
             "lag",
             "key",
         ],
-        Scene::Batch => &["producer", "batch", "header", "record", "field"],
+        Scene::Batch => &["producer", "batch", "header", "record", "field", "clock"],
         Scene::Transaction => &[
             "producer",
             "epoch",

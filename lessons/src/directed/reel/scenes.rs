@@ -43,7 +43,13 @@ impl Context<'_> {
                 self.between_parts(scene, entry)
             }
         };
-        cues.extend(arrived.into_iter().flatten().map(|flight| Cue::before(entry.event.at, flight)));
+        // A join's result leaves once its match can be seen.
+        let cue = if matches!(entry.event.kind, EventKind::Pipeline(PipelineEvent::Joined { .. })) {
+            Cue::at
+        } else {
+            Cue::before
+        };
+        cues.extend(arrived.into_iter().flatten().map(|flight| cue(entry.event.at, flight)));
     }
 
     fn highlights(&self, kind: &str) -> bool {

@@ -1,6 +1,7 @@
 //! The batch scene: a producer, and the bytes of the newest record batch that a partition's leader stores.
 
 mod fields;
+mod retention;
 
 use lab_picture::activity::Channel;
 use lab_runtime::view::ProducerView;
@@ -36,6 +37,15 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         }
     }
     let log = cx.log(name);
+    if let (Some(_), Some(log), Some(clock_ms @ ..0)) =
+        (cx.highlight("clock"), log, producer.and_then(|it| it.clock_ms))
+    {
+        let area = rect(0.0, top, cx.width, 280.0);
+        retention::draw(cx, canvas, log, area, -(clock_ms as f64));
+        canvas.countdowns(area.bottom() + 20.0, cx.width);
+        return area.bottom() + 36.0;
+    }
+
     let Some(batch) = log.and_then(|log| log.newest_batch.clone()) else {
         let why = match log.map(|log| (log.log_start_offset, log.log_end_offset)) {
             None | Some((_, 0)) => "holds no batch yet".to_owned(),

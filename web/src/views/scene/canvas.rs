@@ -1,6 +1,7 @@
 //! The layers of a scene, back to front: cards, wires and marks. It also collects the routes of flights.
 
 use lab_common::id::NodeId;
+use lab_lessons::directed::places::COUNTDOWN;
 use lab_picture::{frame::Flight, place::Place};
 use yew::prelude::*;
 
@@ -107,6 +108,12 @@ impl Canvas {
         );
     }
 
+    /// Keeps a line of this `width` free for a step's countdowns, with its middle at `y`.
+    pub(super) fn countdowns(&mut self, y: f64, width: f64) {
+        let style = Rect::around((width / 2.0, y), (width, 2.0)).unstacked_style();
+        self.custom(html! { <i key="countdowns" class="sc-countdowns" {style} data-place={COUNTDOWN.to_string()} /> });
+    }
+
     /// Adds a few words on a wire.
     pub(super) fn label(&mut self, cx: &Cx<'_>, part: &str, center: Point, text: &str) {
         self.mark(cx, part, Rect::around(center, (0.0, 18.0)), "sc-label", html! { <span>{ text }</span> });
@@ -183,7 +190,7 @@ impl Canvas {
         html! {
             <>
                 <div>{ for self.cards }</div>
-                <svg class="sc-wires" viewBox={view_box} aria-hidden="true">{ for self.wires }</svg>
+                <svg class="sc-wires" viewBox={view_box} style={format!("height:{height}px")} aria-hidden="true">{ for self.wires }</svg>
                 <div class="sc-marks">{ for self.marks }</div>
             </>
         }

@@ -55,7 +55,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
 /// Draws brokers with two disks side by side, between the wires that write and replicate the scene's partition.
 fn wired(cx: &Cx<'_>, canvas: &mut Canvas, brokers: &[(&NodeView, &BrokerView)], largest: u64) -> f64 {
     let name = &cx.subject.partition;
-    let height = cx.height.clamp(376.0, 520.0);
+    let height = cx.height.clamp(380.0, 520.0) - 24.0;
+    canvas.countdowns(height + 10.0, cx.width);
     let top = cx.pick(56.0, 46.0);
     let column = |index| rect(0.0, top, cx.width, height - top - 26.0).column(index, brokers.len(), cx.pick(18.0, 4.0));
     let leader = brokers.iter().position(|(node, _)| cx.partition(name).is_some_and(|it| it.leader == node.id.0));
@@ -99,7 +100,7 @@ fn wired(cx: &Cx<'_>, canvas: &mut Canvas, brokers: &[(&NodeView, &BrokerView)],
             canvas.link(cx, [&format!("broker:{}", brokers[leader].0.id), &part], &wire, line);
         }
     }
-    height
+    height + 24.0
 }
 
 fn heading(cx: &Cx<'_>, canvas: &mut Canvas, node: &NodeView, row: Rect) {
@@ -138,6 +139,7 @@ impl Directory<'_> {
             Some(DirectoryFault::Fail) => "failed".into(),
             Some(DirectoryFault::Replace) => "new and empty".into(),
             Some(_) => "repaired".into(),
+            None if is_failed && cx.is_row => "failed".into(),
             None => directories::state(view),
         };
         let mut items = if fault == Some(DirectoryFault::Replace) { Vec::new() } else { self.items(cx, is_failed) };
@@ -183,7 +185,11 @@ impl Directory<'_> {
                 items.push((&replica.name, if is_failed { offline(&replica.name) } else { self.replica(cx, replica) }));
             } else if let Some(future) = replica.future.as_ref().filter(|it| it.directory == self.number) {
                 let note = format!("{} of {}", future.log_end_offset, replica.log_end_offset);
-                let note = cx.pick(format!("Future replica, at offset {note}"), note);
+                let note = if cx.is_row {
+                    "Future replica".into()
+                } else {
+                    cx.pick(format!("Future replica, at offset {note}"), note)
+                };
                 let line = self.line(
                     cx,
                     &replica.name,

@@ -5,6 +5,7 @@
 mod axis;
 mod tasks;
 
+use lab_picture::activity::{Channel, Content};
 use lab_runtime::view::{ApplicationView, JoinKind, JoinView, ProcessState, TopologyView};
 use yew::prelude::*;
 
@@ -43,6 +44,12 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let content = axis::draw(cx, canvas, join);
     canvas.custom(html! { <div key="join" class="jn-scene">{ content }</div> });
     cx.height
+}
+
+/// Whether a result for `key` is still on its way to the output topic.
+fn is_leaving(cx: &Cx<'_>, key: &str) -> bool {
+    cx.flying(Channel::Handover)
+        .any(|it| matches!(&it.transfer.content, Content::Tile(tile) if tile.key.as_deref() == Some(key)))
 }
 
 impl Join<'_> {

@@ -80,6 +80,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     };
     let layout = Layout::new(cx, partition, log);
     remote_tier(cx, canvas, &layout, store, log);
+    canvas.countdowns(layout.remote.bottom() + cx.pick(20.0, 14.0), cx.width.min(360.0));
     // Sort by ID, so that a row keeps its element when the leader changes.
     let mut nodes: Vec<&NodeView> = layout.rows.iter().filter_map(|(id, _)| cx.view.node(*id)).collect();
     nodes.order_by_key(|node| node.id);

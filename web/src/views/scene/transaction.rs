@@ -27,7 +27,7 @@ use crate::{
 const MAX_PARTITIONS: usize = 4;
 const MAX_BROKERS: usize = 5;
 /// The least height of the whole scene with two partitions, in the (wide, narrow) layout.
-const COMPACT: (f64, f64) = (432.0, 356.0);
+const COMPACT: (f64, f64) = (410.0, 356.0);
 
 /// The transactional ID that the scene shows.
 struct Subject<'a> {
@@ -75,13 +75,15 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         return super::empty(cx, canvas, "This scene needs a producer with a transactional.id.");
     };
     let partitions = subject.partitions(cx);
-    let (gutter, row) = cx.pick((44.0, 84.0), (16.0, 58.0));
+    let (gutter, row) = cx.pick((76.0, 84.0), (16.0, 58.0));
+    let mut top = if cx.is_row { 22.0 } else { 0.0 };
+    canvas.countdowns(8.0, cx.width);
     // Spare height goes to the gaps. Without enough for the brokers, the coordinator's card still names its own.
-    let spare = cx.height - cx.pick(COMPACT.0, COMPACT.1);
+    let spare = cx.height - top - cx.pick(COMPACT.0, COMPACT.1);
     let gap = (spare / 5.0).floor().clamp(0.0, cx.pick(32.0, 20.0)) + cx.pick(8.0, 5.0);
-    let mut top = 0.0;
+
     if !cx.is_narrow() || spare >= 0.0 || !cx.verbs.is_empty() {
-        let brokers = rect(0.0, if cx.verbs.is_empty() { 0.0 } else { 8.0 }, cx.width, cx.pick(46.0, 44.0));
+        let brokers = rect(0.0, if cx.verbs.is_empty() { top } else { 8.0 }, cx.width, cx.pick(36.0, 44.0));
         draw_brokers(cx, canvas, &subject, brokers);
         top = brokers.bottom() + gap;
     }
@@ -108,7 +110,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     }
     let consumers = || widgets::consumers_of(cx, &cx.subject.partition.topic).into_iter().chain(cx.view.consumers());
     let Some(consumer) = consumers().min_by_key(|it| !it.reads_committed) else { return bottom };
-    let card = rect(gutter, bottom, cx.width - 2.0 * gutter, cx.pick(52.0, 36.0));
+    let card = rect(gutter, bottom, cx.width - 2.0 * gutter, cx.pick(40.0, 36.0));
     draw_consumer(cx, canvas, consumer, card);
     for (name, y) in logs.into_iter().filter(|(name, _)| consumer.positions.iter().any(|it| it.name == **name)) {
         let x = card.right() + gutter * 0.4;
@@ -136,6 +138,7 @@ fn draw_brokers(cx: &Cx<'_>, canvas: &mut Canvas, subject: &Subject<'_>, area: R
         let content = html! {
             <>
                 { widgets::title(if is_coordinator { "crown" } else { "broker" }, name.clone(), Html::default()) }
+                if !cx.is_narrow() && nodes.len() <= 3 { { coordinator::replica(cx, subject, node.id) } }
                 <small class="sc-role">{ role }</small>
                 { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
             </>

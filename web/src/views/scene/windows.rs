@@ -49,6 +49,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         )
     });
     widgets::intake(cx, canvas, &cx.subject.partition, application.consumer.id, cx.width * 0.6);
+    canvas.countdowns(cx.pick(88.0, 72.0), cx.pick(cx.width * 0.55, cx.width));
     canvas.custom(html! {
         <div key="windows" class="sc-windows">
             { input(cx, store) }

@@ -94,9 +94,7 @@ impl Context<'_> {
                 self.records_between(entry, "topic", &card)
             }
             EventKind::LeaderLearned { .. } => once(labelled(frame, "Metadata", Tone::Good), "check:topic", &card),
-            EventKind::Group(_) if frame.channel == Channel::Membership && frame.content != Content::Heartbeat => {
-                once(frame.clone(), &card, "group")
-            }
+            EventKind::MemberJoined { .. } => once(frame.clone(), &card, "group"),
             EventKind::Security(decision) => match &**decision {
                 SecurityEvent::Denied { resource, api, .. } => {
                     once(labelled(frame, api, Tone::Leader), &card, check(resource))

@@ -1,5 +1,6 @@
 //! The gate reduced to the ACL check: a wall with a door for each client and resource, and the rule that opens it.
 
+use lab_picture::{activity::Content, rows::Tone};
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
     trace::{EventKind, SecurityEvent},
@@ -145,7 +146,7 @@ impl Door<'_> {
                 <i class="gt-light"><Glyph name={glyph} {class} /></i>
                 if let Some([permission, principal, operation, resource]) = rule.map(security::acl_cells) {
                     <b>{ format!("{permission} {principal}") }</b><b>{ format!("{operation} {resource}") }</b>
-                } else if outcome == Outcome::Failed { <b>{ "No ACL matched" }</b> }
+                } else if outcome == Outcome::Failed { <b>{ format!("No ACL for the {kind}") }</b> }
             </div>
         };
         let place = rect(x - 14.0, y - 21.0, (self.lane.right() - x + 12.0).min(220.0), 42.0);
@@ -157,6 +158,11 @@ impl Door<'_> {
     fn outcome(&self, cx: &Cx<'_>) -> Outcome {
         let who = self.client.who();
         let is_topic = self.resource[0] == "topic";
+        let mut responses = cx.flights.iter().map(|flight| &flight.transfer).filter(|it| it.receiver == who.id);
+        if is_topic && responses.any(|it| matches!(it.content, Content::Message { tone: Tone::Good, .. })) {
+            return Outcome::Passed;
+        }
+
         let resource = self.resource.join(":");
         let decision = cx.events.iter().rev().find_map(|event| match &event.kind {
             EventKind::Security(it) if let SecurityEvent::Denied { client, resource: denied, .. } = &**it => {

@@ -61,7 +61,7 @@ pub(super) fn secrets(cx: &Cx<'_>, client: ClientIdentity<'_>) -> Html {
         let content = match readable(cx, event, frame) {
             _ if frame.encrypted => html! { <dd class="is-encrypted"><Glyph name="lock" />{ "Unreadable" }</dd> },
             Some((bytes, secret)) if secret.is_empty() => {
-                html! { <dd>{ printable(&bytes[bytes.len().saturating_sub(CONTEXT_BYTES)..]) }<b>{ "No secret" }</b></dd> }
+                html! { <dd>{ printable(&bytes[bytes.len().saturating_sub(CONTEXT_BYTES)..]) }if api == ApiKey::SaslAuthenticate { <b>{ "No password" }</b> }</dd> }
             }
             Some((bytes, secret)) => {
                 let before = printable(&bytes[secret.start.saturating_sub(CONTEXT_BYTES)..secret.start]);

@@ -1,7 +1,7 @@
 //! The gate reduced to one connection: a wire with an eavesdropper on it, and the broker's TLS and login checks.
 
 use lab_runtime::{
-    trace::{EventKind, PipelineEvent},
+    trace::{Event, EventKind, PipelineEvent, SecurityEvent},
     view::{ClientView, SecurityView},
 };
 use yew::prelude::*;
@@ -82,7 +82,16 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView, vi
         content,
     );
 
-    let stops = client::stops(cx, view, security, security::error(cx.events, view).is_some());
+    let mut stops = client::stops(cx, view, security, security::error(cx.events, view).is_some());
+    // The broker has decided before the client learns of it.
+    let mut since_start =
+        cx.events.iter().rev().take_while(|event| event.node != who.id || event.kind != EventKind::Started);
+    if since_start.any(|event| is_rejection(event, who.name)) {
+        stops[1] = (client::Outcome::Failed, "Login rejected".into());
+    }
+    if stops[0].0 == client::Outcome::Passed {
+        stops[0].1 = "Decrypts".into();
+    }
     let has_failed = stops.iter().any(|(outcome, _)| *outcome == client::Outcome::Failed);
     // Until the client has sent something, the checks would give a prediction away.
     let has_begun = has_failed || !cx.flights.is_empty() || capture::has_any(cx, who);
@@ -116,19 +125,24 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView, vi
     layout.broker.bottom()
 }
 
-/// Returns whether `client` has been given its user's latest SCRAM password, if an administrator has replaced that.
+fn is_rejection(event: &Event, name: &str) -> bool {
+    let EventKind::Security(decision) = &event.kind else { return false };
+    matches!(&**decision, SecurityEvent::AuthenticationFailed { client, .. } if client == name)
+}
+
+/// Returns whether `client` has got a password since an administrator replaced its user's, if one has.
 fn has_new_password(cx: &Cx<'_>, client: &ClientView) -> Option<bool> {
     let user = security::access(client).principal.trim_start_matches("User:");
-    let mut configured = None;
+    let mut is_configured = false;
     for event in cx.events.iter().rev() {
         match &event.kind {
-            EventKind::Pipeline(PipelineEvent::Configured { key, value })
+            EventKind::Pipeline(PipelineEvent::Configured { key, .. })
                 if key == "sasl.password" && event.node == client.who().id =>
             {
-                configured = configured.or(Some(value));
+                is_configured = true;
             }
             EventKind::Typed { line } if line.contains("[password=") && line.split(' ').any(|word| word == user) => {
-                return Some(configured.is_some_and(|it| line.contains(&format!("[password={it}]"))));
+                return Some(is_configured);
             }
             _ => {}
         }

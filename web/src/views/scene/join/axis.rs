@@ -234,7 +234,8 @@ impl<'a> Axis<'a> {
     }
 
     fn results(&self, cx: &Cx<'_>, task: i32) -> Html {
-        let results: Vec<&JoinResult> = self.join.view.results.iter().filter(|it| it.task == task).collect();
+        let results: Vec<&JoinResult> =
+            self.join.view.results.iter().filter(|it| it.task == task && !super::is_leaving(cx, &it.key)).collect();
         let text = |id: Option<&String>, value: &String| {
             self.inputs.iter().find(|it| Some(&it.id) == id).map_or_else(|| value.clone(), |it| word(it))
         };

@@ -66,7 +66,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>) -> f64 {
         );
         return area.bottom();
     }
-    let joined: Vec<&JoinInput> = lefts().filter(|it| is_joined(join, it)).collect();
+    let joined: Vec<&JoinInput> = lefts().filter(|it| is_joined(join, it) && !super::is_leaving(cx, &it.key)).collect();
     let content = html! {
         <>
             <div class="sc-records">{ for joined.iter().rev().take(MAX_KEYS).rev().map(|it| letter(cx, &it.key)) }</div>
@@ -146,9 +146,11 @@ fn task(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>, task: i32, area: Rect
     let inputs = || join.view.inputs.iter().filter(|it| it.task == task && !it.is_restored);
     let mut pairs = Vec::new();
     for left in inputs().filter(|it| it.is_left) {
+        let closes_at = left.timestamp + join.view.window_ms + join.view.grace_ms;
+        let may_wait = join.view.kind == JoinKind::Windowed && inputs().all(|it| it.timestamp <= closes_at);
         let (class, glyph, outcome) = match () {
             () if is_joined(join, left) => ("is-joined", "check", "joined"),
-            () if left.is_pending && other_task(cx, join, left).is_none() => ("is-waiting", "clock", "waits"),
+            () if may_wait && other_task(cx, join, left).is_none() => ("is-waiting", "clock", "waits"),
             () => ("is-missed", "x", "has no match"),
         };
         pairs.push(html! {

@@ -1,5 +1,6 @@
 //! The coordinator in the transaction scene, with the transactional ID's records in `__transaction_state`.
 
+use lab_common::id::NodeId;
 use lab_runtime::view::{ProcessState, TransactionRecordView};
 use yew::prelude::*;
 
@@ -45,12 +46,23 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, subject: &Subject<'_>, area
     canvas.card(cx, Card::new("coordinator", area, class).named(title, state), content);
 }
 
+/// Renders the replica of the state log on `broker`, with a cell for each of the transactional ID's newest records.
+pub(super) fn replica(cx: &Cx<'_>, subject: &Subject<'_>, broker: NodeId) -> Option<Html> {
+    let name = &subject.stored_in.as_ref()?.name;
+    let end = cx.view.replica(broker, name)?.log_end_offset;
+    let records =
+        cx.log(name)?.transaction_log.iter().filter(|it| it.transactional_id == subject.id && it.offset < end);
+    let cells = records.rev().take(5).map(|it| html! { <i data-state={it.state.clone()} /> });
+    Some(html! { <span class="sc-txn-replica">{ for cells }</span> })
+}
+
 /// Renders a record of the state log, which is hollow until it is replicated.
 fn record(cx: &Cx<'_>, record: &TransactionRecordView, high_watermark: i64) -> Html {
     let (part, is_replicated) = (format!("state:{}", record.state), record.offset < high_watermark);
     let names: Vec<String> = record.partitions.iter().map(ToString::to_string).collect();
     let detail = match &names[..] {
         _ if !is_replicated => "not replicated".to_owned(),
+        _ if matches!(&*record.state, "PrepareCommit" | "PrepareAbort") => "the decision".to_owned(),
         [] => "no partitions".to_owned(),
         [only] => only.clone(),
         _ => count(names.len(), "partition"),
@@ -58,7 +70,7 @@ fn record(cx: &Cx<'_>, record: &TransactionRecordView, high_watermark: i64) -> H
     // Highlighting the whole log outlines only the list.
     let lit = cx.lit(&part).filter(|_| !cx.is_lit("state:log"));
     html! {
-        <li key={record.offset} class={classes!((!is_replicated).then_some("is-hollow"), lit)} data-part={part} title={names.join(", ")}>
+        <li key={record.offset} class={classes!((!is_replicated).then_some("is-hollow"), lit)} data-part={part} data-state={record.state.clone()} title={names.join(", ")}>
             <b>{ &record.state }</b>
             <small>{ format!("epoch {}", record.producer_epoch) }</small>
             <small>{ detail }</small>

@@ -1,0 +1,72 @@
+//! The newest record on an axis of time, at the timestamp by which retention judges it.
+
+use lab_runtime::view::ReplicaView;
+use yew::prelude::*;
+
+use crate::{
+    base::{icon::Glyph, units::duration},
+    views::{
+        scene::{
+            canvas::{Canvas, Card, Line},
+            context::Cx,
+        },
+        widgets::{
+            geometry::{Rect, Wire, rect},
+            log::record::{Chip, Shape},
+        },
+    },
+};
+
+/// Draws `log` in `area`. The clock of its producer is `behind_ms` behind the broker's.
+pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, area: Rect, behind_ms: f64) {
+    let retention_ms = log.retention_ms.map_or(f64::INFINITY, |ms| ms as f64);
+    let span_ms = behind_ms.max(1.0);
+    let margin = cx.pick(150.0, 76.0);
+    let x = |age_ms: f64| (area.w - margin - (area.w - 2.0 * margin) * age_ms / span_ms).max(12.0);
+    let track = rect(12.0, area.y + 70.0, area.w - 24.0, 130.0);
+    canvas.part(cx, ["batch", &format!("{} by timestamp", log.name)], ["log", ""], area, Html::default());
+
+    // Before the first record, the limit would give a prediction away.
+    if let Some(ms) = log.retention_ms.filter(|_| log.log_end_offset > 0) {
+        let limit = x(retention_ms);
+        if retention_ms <= span_ms {
+            canvas.card(
+                cx,
+                Card::new("expired", Rect { w: limit - track.x, ..track }, "sc-age is-expired"),
+                "Expired".into(),
+            );
+        }
+        let kept = Rect { x: limit, w: track.right() - limit, ..track };
+        canvas.card(cx, Card::new("retention", kept, "sc-age"), format!("Kept for {}", duration(ms as i64)).into());
+    }
+    canvas.wire(&Wire::through(&[(track.x, track.bottom()), (track.right(), track.bottom())]), Line::Idle);
+    let ago = format!("{} ago", duration(behind_ms as i64));
+    for (part, name, time, age_ms) in
+        [("clock:producer", "Producer's clock", &*ago, behind_ms), ("clock:broker", "Broker's clock", "Now", 0.0)]
+    {
+        let place = rect(x(age_ms) - 64.0, track.bottom() - 14.0, 128.0, 72.0);
+        canvas.mark(
+            cx,
+            part,
+            place,
+            "sc-clock",
+            html! { <><Glyph name="clock" /><b>{ time }</b><small>{ name }</small></> },
+        );
+    }
+
+    let offset = log.log_end_offset - 1;
+    let Some(chip) = cx.chip_at(&log.name, offset) else { return };
+    // With `LogAppendTime`, the leader replaces the batch's largest timestamp by its own clock (KIP-32).
+    let is_restamped =
+        log.newest_batch.as_ref().and_then(|batch| batch.header()).is_some_and(|it| it.is_log_append_time());
+    let is_deleted = offset < log.log_start_offset;
+    let y = track.y + 70.0;
+    if is_restamped {
+        let wire = Wire::through(&[(x(behind_ms), track.bottom() - 16.0), (x(behind_ms), y), (x(0.0) - 44.0, y)]);
+        canvas.wire(&wire, Line::Flowing);
+        canvas.label(cx, "restamped", (wire.at(0.5).0, y - 16.0), "LogAppendTime");
+    }
+    let place = Rect::around((x(if is_restamped { 0.0 } else { behind_ms }), y), (82.0, 66.0));
+    let chip = Chip { is_faded: is_deleted, tag: is_deleted.then_some("deleted"), ..chip };
+    canvas.mark(cx, "record", place, if is_deleted { "sc-deleted" } else { "" }, chip.inline(Shape::Tile));
+}
