@@ -55,24 +55,21 @@ impl fmt::Display for Headcount {
     }
 }
 
-/// Returns a controller with its role (KIP-595, KIP-996). A candidate has a dot for each voter, filled if it has its vote.
+/// Returns a controller with its role (KIP-595, KIP-996).
 pub fn voter(node: &NodeView, has_epoch: bool) -> Party {
     let party = marks::voter(node);
     let Some(log) = node.controller.as_ref().filter(|it| node.process == ProcessState::Alive && !it.is_observer) else {
         return party;
     };
     let in_epoch = if has_epoch { format!(", epoch {}", log.epoch) } else { String::new() };
-    let dots =
-        Headcount::of_ballots(node).map(|it| "●".repeat(it.count) + &"○".repeat(it.voters.saturating_sub(it.count)));
-    let dots = dots.unwrap_or_default();
 
     let (state, tone) = match (log.role, log.voted_for.filter(|it| *it != node.id)) {
         // It becomes active once the first record of its epoch is committed (`KafkaRaftClient.maybeFireLeaderChange`).
         (QuorumRole::Leader, _) if log.active.is_none() => (format!("Elected{in_epoch}"), Tone::Leader),
         (QuorumRole::Leader, _) => (format!("Active{in_epoch}"), Tone::Leader),
         (QuorumRole::Follower, _) => (format!("Standby{in_epoch}"), Tone::Plain),
-        (QuorumRole::Prospective, _) => (format!("Pre-vote {dots}"), Tone::Bad),
-        (QuorumRole::Candidate, _) => (format!("Candidate {dots}"), Tone::Bad),
+        (QuorumRole::Prospective, _) => ("Pre-vote".into(), Tone::Bad),
+        (QuorumRole::Candidate, _) => ("Candidate".into(), Tone::Bad),
         (QuorumRole::Unattached, Some(candidate)) => (format!("Voted for {candidate}"), Tone::Plain),
         (QuorumRole::Unattached, None) => (format!("No leader{in_epoch}"), Tone::Bad),
         (QuorumRole::Resigned, _) => (format!("Resigned{in_epoch}"), Tone::Bad),

@@ -99,6 +99,10 @@ impl Context<'_> {
     fn settings(&self, node: &NodeView) -> Vec<Line> {
         let mut lines = marks::files(self.view, node);
         lines.retain(|line| self.selection.settings.contains(&line.name));
+        for line in &mut lines {
+            // The whole setting does not fit on a card.
+            line.text = line.text.replace("advertised.listeners=PLAINTEXT://", "Advertises ");
+        }
         lines
     }
 

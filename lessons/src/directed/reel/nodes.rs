@@ -79,12 +79,14 @@ impl Context<'_> {
                 transfer,
                 self.stored(transfer.sent_at, partition, transfer.sender, transfer.offsets.start)?,
             )),
+            // The same frame travels as its metadata record.
+            (Channel::FromController, _) if selection.control == Some(Control::Observers) => None,
             (Channel::Acknowledge | Channel::FromController, _) => Some(transfer.clone()),
             _ => None,
         }
     }
 
-    /// Returns a controller's Fetch response as the first drawn metadata record that it carries.
+    /// Returns a controller's Fetch response as the newest drawn metadata record that it carries.
     fn metadata_records(&self, selection: &Selection, entry: &Entry<'_>) -> Option<Transfer> {
         let event = entry.event;
         let EventKind::Sent(frame) = &event.kind else { return None };
@@ -97,7 +99,7 @@ impl Context<'_> {
         let payload = frame.payloads.iter().find(|it| it.name.topic == "__cluster_metadata")?;
         let offsets = payload.base_offset..payload.base_offset + i64::from(payload.count);
         let controller = self.after(event.at).view.node(frame.from)?;
-        let tile = marks::metadata_tiles(controller, selection.first_metadata, &offsets).into_iter().next()?;
+        let tile = marks::metadata_tiles(controller, selection.first_metadata, &offsets).pop()?;
         Some(Transfer { channel, content: Content::Tile(tile), ..Transfer::of_frame(event.id, event.at, frame) })
     }
 

@@ -107,7 +107,13 @@ fn goes_with(group: &[Cue], next: &Cue) -> bool {
     let is_on_wire = next.at == *at || transfer.sent_at <= *at && next.at.ms_since(*at) <= TOGETHER_MS;
     // Two labels that meet on one wire could not be read, and a row draws one hop at a time.
     let is_opposite = group.iter().any(|cue| cue.flight.to == next.flight.from);
-    is_on_wire && !is_opposite && transfer.channel == first.transfer.channel && transfer.channel != Channel::Other
+    let is_label = next.flight.is_within_row() && matches!(transfer.content, Content::Message { .. });
+    let is_covered = is_label && group.iter().any(|cue| cue.flight.from == next.flight.from);
+    is_on_wire
+        && !is_opposite
+        && !is_covered
+        && transfer.channel == first.transfer.channel
+        && transfer.channel != Channel::Other
 }
 
 /// Returns the pins whose offsets in the view change at the instant of `after`.

@@ -24,7 +24,11 @@ use crate::{
 impl Cx<'_> {
     pub(super) fn controllers(&self, has_logs: bool) -> Html {
         let card = |(node, index): (&NodeView, usize)| {
-            let party = quorum::voter(node, !self.layout.is_compact);
+            let mut party = quorum::voter(node, !self.layout.is_compact);
+            if let Some(Headcount { count, voters, .. }) = Headcount::of_ballots(node) {
+                party.state =
+                    format!("{} {}{}", party.state, "●".repeat(count), "○".repeat(voters.saturating_sub(count)));
+            }
             let timer = self
                 .timers
                 .get(DeadlineKind::Election, node.id)

@@ -18,6 +18,8 @@ use crate::{
 
 /// The most waiting records that a producer's pile draws.
 const MAX_PILE: u64 = 20;
+/// With more cards side by side, a narrow picture names them only by their IDs.
+const MAX_NARROW_NAMES: usize = 4;
 
 impl Cx<'_> {
     pub(super) fn nodes(&self, drawn: &Nodes) -> Html {
@@ -48,7 +50,8 @@ impl Cx<'_> {
                     None if has_placed_clients => "grid-area:8/1/9/-1".into(),
                     None => "grid-column:1/-1".into(),
                 };
-                cells.push(html! { <div class={classes!("nd-tier", class)} {style}>{ for nodes.into_iter().map(|node| self.node(node)) }</div> });
+                let is_crowded = self.geometry.is_narrow && nodes.len() > MAX_NARROW_NAMES;
+                cells.push(html! { <div class={classes!("nd-tier", class)} {style}>{ for nodes.into_iter().map(|node| self.node(node, is_crowded)) }</div> });
             }
         }
 
@@ -63,8 +66,10 @@ impl Cx<'_> {
         }
     }
 
-    fn node(&self, node: &Node) -> Html {
+    fn node(&self, node: &Node, is_crowded: bool) -> Html {
         let card = &node.card;
+        let name = if is_crowded { &card.name } else { &card.party.name };
+        let party = Party { name: name.clone(), ..card.party.clone() };
         let contents = match &node.contents {
             Contents::Controller { timer, ballots, log, positions } => html! {
                 <>
@@ -106,7 +111,7 @@ impl Cx<'_> {
         );
         html! {
             <div {class} data-part={card.party.part.clone()} data-place={self.row.place(Spot::Item(card.name.clone())).to_string()}>
-                { who(&card.party) }{ contents }{ for node.lines.iter().map(line) }<span class="nd-numbers">{ for numbers }</span>
+                { who(&party) }{ contents }{ for node.lines.iter().map(line) }<span class="nd-numbers">{ for numbers }</span>
             </div>
         }
     }
@@ -145,7 +150,7 @@ fn position((broker, applied): &(Party, usize)) -> Html {
 fn records(tiles: &[Tile]) -> Html {
     let tile = |tile: &Tile| {
         let class = classes!("mp-tile", KeyStyle::of(tile.key.as_deref()).class, tile_class(tile.kind));
-        html! { <span {class}>{ tile.offset }<small>{ &tile.value }</small></span> }
+        html! { <span {class}>{ tile.offset }</span> }
     };
     html! { <div class="nd-records">{ for tiles.iter().map(tile) }</div> }
 }

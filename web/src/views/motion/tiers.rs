@@ -49,9 +49,13 @@ impl Tiers {
                 ((at(from, 0.6), from.top), from.top - LANE_PX + 3.0, (at(to, 0.4), to.top))
             }
             Channel::Quorum => ((at(from, 0.4), from.top), from.top - LANE_PX - 2.0, (at(to, 0.6), to.top)),
-            Channel::FromController => ((from.x(), from.bottom), from.bottom + LANE_PX / 2.0, (to.x(), to.top)),
+            Channel::FromController => {
+                ((from.x(), from.bottom), from.bottom + (to.top - from.bottom) / 3.0, (to.x(), to.top))
+            }
             Channel::Replicate => ((at(from, 0.85), from.bottom), from.bottom + LANE_PX, (at(to, 0.85), to.bottom)),
-            Channel::Write => ((at(from, 0.3), from.top), from.top - LANE_PX + 4.0, (at(to, 0.3), to.bottom)),
+            Channel::Write => {
+                ((at(from, 0.3), from.top), from.top - (from.top - to.bottom) / 3.0, (at(to, 0.3), to.bottom))
+            }
             _ => ((from.x(), from.bottom), to.top - 2.0 * LANE_PX, (to.x(), to.top)),
         };
         Some(Route(vec![start, (start.0, y), (end.0, y), end]))
