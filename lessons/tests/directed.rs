@@ -274,3 +274,33 @@ fn assert_plays(directory: &Path) {
     mistakes.retain(|mistake| !mistake.problem.contains("is used before it is introduced"));
     assert!(mistakes.is_empty(), "{directory:?}: {mistakes:#?}");
 }
+
+#[test]
+fn a_replica_of_the_offsets_topic_shows_the_offsets_that_the_coordinator_holds() {
+    let lesson = lesson("kill-the-coordinator").expect("a lesson");
+    let mut takes = Vec::new();
+    directed::takes_up_to(&lesson, 2, &mut takes).expect("the step runs");
+    let picture = takes[2].plan.draw(&lesson, &takes[2].ending.progress, true);
+
+    let (Body::Shelf(memory), Body::Log(log)) = (&picture.rows[0].body, &picture.rows[1].body) else {
+        panic!("{picture}")
+    };
+    assert_eq!(log.tiles.len(), 5, "{picture}");
+    let newest = &log.tiles[4];
+    assert!(memory.tiles.iter().any(|it| it.key == newest.key && it.value == newest.value), "{picture}");
+}
+
+#[test]
+fn a_starting_broker_keeps_the_records_that_it_stored_before_a_clean_shutdown() {
+    let mut files = edited("back-too-soon", "done = 'calm'", "done = 'true'");
+    let until_in_sync = "'until successor in t(\"orders\").p(0).isr && calm',\n    \"wait 4s\"";
+    files.lesson = files.lesson.replace(until_in_sync, "'wait 200ms'").leak();
+    let lesson = Lesson::read(&files).expect("a lesson");
+    let mut takes = Vec::new();
+    directed::takes_up_to(&lesson, 3, &mut takes).expect("the steps run");
+
+    let picture = takes[3].plan.draw(&lesson, &takes[3].ending.progress, true);
+    let starting = picture.rows.iter().find(|row| row.party.state == "Starting").expect("a starting broker");
+    let Body::Log(log) = &starting.body else { panic!("{picture}") };
+    assert!(log.tiles.iter().any(|tile| tile.value == "milk"), "{picture}");
+}

@@ -36,7 +36,8 @@ impl Context<'_> {
             let has_word = self.captions.line("empty").is_some() || self.view.at >= self.plan.ends_at;
             let is_named = has_word && notes.iter().any(|note| note.is_due && note.offset == Some(offset));
             let empty = Tile { offset, key: None, value: self.word("empty", "No record"), kind: TileKind::Empty };
-            now.and_then(|now| marks::tile(now, before, offset)).or(is_named.then_some(empty))
+            let stored = now.and_then(|now| marks::tile(now, before, offset));
+            stored.or_else(|| self.unloaded_tile(broker?, partition, offset)).or(is_named.then_some(empty))
         };
         let mut log = Log {
             start_offset: now.map_or(0, |log| log.log_start_offset),
@@ -78,6 +79,25 @@ impl Context<'_> {
         self.direction.stamp.as_deref() == Some("disk")
             && (is_down || self.is_starting(broker))
             && facts.rfind(is_stop).is_some_and(|stop| self.plan.cast.power_losses.contains(&(broker, stop.at)))
+    }
+
+    /// Returns a record that `broker` appended in this step before a clean shutdown, while it starts and has no log in
+    /// the view. The leader's record is the same one if it has the same offset and leader epoch (KIP-101).
+    fn unloaded_tile(&self, broker: NodeId, partition: &TopicPartition, offset: i64) -> Option<Tile> {
+        if self.view.replica(broker, partition).is_some() || !self.is_starting(broker) {
+            return None;
+        }
+
+        let leader = leader_log(self.view, partition)?;
+        let record = leader.tail.iter().find(|it| it.offset == offset)?;
+        let events = self.plan.events(self.progress);
+        let stop = events.iter().rfind(|it| it.name == "BrokerStop" && it.field("node") == Value::from(broker.0))?;
+        let has_appended = events.iter().filter(|it| it.name == "Appended" && is_about(it, partition)).any(|it| {
+            it.field("broker") == Value::from(broker.0)
+                && it.field("epoch") == Value::from(record.epoch)
+                && (it.field("offset").as_int()..=it.field("last").as_int()).contains(&Some(offset))
+        });
+        marks::tile(leader, None, offset).filter(|_| has_appended && stop.field("graceful").is_true())
     }
 
     fn is_starting(&self, broker: NodeId) -> bool {
