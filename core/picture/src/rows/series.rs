@@ -3,7 +3,7 @@
 use super::duration;
 
 /// The states whose meaning decides their colour, in lower case.
-const MEANINGS: [(Shade, &str); 5] = [
+const MEANINGS: [(Shade, &str); 7] = [
     (
         Shade::Healthy,
         "ok,up,running,alive,active,in isr,in sync,accepted,acknowledged,committed,received,done,met,fast,succeed,quiet,\
@@ -16,6 +16,8 @@ const MEANINGS: [(Shade, &str); 5] = [
         Shade::Fault,
         "down,crashed,failed,frozen,fenced,offline,cut,lost,rejected,blocked,stalled,slow,throttled,firing,cancelled",
     ),
+    (Shade::Named(0), "classic"),
+    (Shade::Named(1), "consumer"),
 ];
 /// The number of colours for names, which are those of record keys.
 const NAMED_SHADES: u8 = 6;

@@ -1,0 +1,148 @@
+//! Values over time and rates: what is drawn as a line, the colours of states, and the `link` row.
+
+use std::{collections::BTreeMap, rc::Rc};
+
+use lab_lessons::{
+    FOLDERS, Lesson, LessonFiles,
+    directed::{
+        self, Take,
+        picture::{Band, Body, Shade, Tone, Traffic},
+        reel::Reel,
+    },
+    lesson,
+};
+
+/// Returns the files of `scaling-out` with `from` replaced by `to`.
+fn edited(from: &str, to: &str) -> LessonFiles {
+    let mut files = *FOLDERS.iter().find(|files| files.name == "scaling-out").expect("a lesson");
+    assert!(files.lesson.contains(from), "{from}");
+    files.lesson = files.lesson.replacen(from, to, 1).leak();
+    files
+}
+
+fn takes(lesson: &Lesson, last_step: usize) -> Vec<Rc<Take>> {
+    let mut takes = Vec::new();
+    directed::takes_up_to(lesson, last_step, &mut takes).expect("the steps run");
+    takes
+}
+
+fn bands(lesson: &Lesson, take: &Take) -> Vec<Band> {
+    let rows = take.plan.draw(lesson, &take.ending.progress, true).rows;
+    rows.into_iter().flat_map(|row| if let Body::Bands(bands) = row.body { bands } else { Vec::new() }).collect()
+}
+
+/// Returns the first row of `take` at its premise and at its ending.
+fn traffic(lesson: &Lesson, take: &Take) -> [Traffic; 2] {
+    [(&take.premise, false), (&take.ending, true)].map(|(moment, has_started)| {
+        match take.plan.draw(lesson, &moment.progress, has_started).rows.remove(0).body {
+            Body::Traffic(traffic) => traffic,
+            other => panic!("{other:?} is not a link"),
+        }
+    })
+}
+
+#[test]
+fn a_state_has_one_colour_in_the_whole_course_and_differs_from_the_next() {
+    let mut shades: BTreeMap<String, Shade> = BTreeMap::new();
+    let mut faults = Vec::new();
+    for files in FOLDERS.iter().filter(|files| files.lesson.contains("\"bands\"")) {
+        let lesson = Lesson::read(files).expect("a lesson");
+        let mut takes = takes(&lesson, lesson.steps.len() - 1);
+        for (index, step) in lesson.steps.iter().enumerate() {
+            if let Some(direction) = directed::of(step).filter(|it| it.play.is_some()) {
+                takes.push(Take::of_try(&lesson, index, &direction.starting_knobs()).expect("a try").into());
+            }
+        }
+
+        for band in takes.iter().flat_map(|take| bands(&lesson, take)).filter(|band| band.scale.is_none()) {
+            for period in &band.periods {
+                let first = *shades.entry(period.text.clone()).or_insert(period.shade());
+                if first != period.shade() {
+                    faults.push(format!("{}: {} has a second colour", files.name, period.text));
+                }
+            }
+            for [a, b] in band.periods.array_windows().filter(|[a, b]| a.shade() == b.shade()) {
+                faults.push(format!("{}: {} looks like {}", files.name, a.text, b.text));
+            }
+        }
+    }
+
+    assert_eq!([shades["Succeed"], shades["Stalled"]], [Shade::Healthy, Shade::Fault]);
+    assert!(faults.is_empty(), "rename the state, or list it in core/picture/src/rows/series.rs: {faults:#?}");
+}
+
+#[test]
+fn a_band_of_quantities_is_a_line_and_one_of_identities_is_not() {
+    for (value, is_line) in [
+        (r#"len(t("orders").p(0).isr)"#, true),
+        ("if(new in brokers, leader_kb, none)", true),
+        ("max([brokers[b].sent_rate for b in brokers])", true),
+        (r#""12""#, true),
+        (r#"if(brokers[leader].alive, t("orders").p(0).leader, none)"#, false),
+        ("first([b for b in brokers if len(brokers[b].leads) > 0])", false),
+        (r#"t("orders").p(0).replicas[1]"#, false),
+        ("last(Produced{}).partition", false),
+        (r#""Größe (1""#, false),
+    ] {
+        let mut files = edited("last(Appended{topic: orders, leader: true}).broker", "drawn");
+        let text = files.lesson.replacen(r#"["network"]"#, r#"["network", "served"]"#, 1);
+        files.lesson = text.replace("[live]", &format!("[live]\ndrawn = '{value}'")).leak();
+        let lesson = Lesson::read(&files).expect("a lesson");
+
+        assert_eq!(bands(&lesson, &takes(&lesson, 0)[0])[0].scale.is_some(), is_line, "{value}");
+    }
+}
+
+#[test]
+fn a_copy_fills_the_leaders_link_and_the_new_replica() {
+    let lesson = lesson("scaling-out").expect("a lesson");
+    let [before, after] = traffic(&lesson, &takes(&lesson, 1)[1]);
+    let percent_used = |traffic: &Traffic| {
+        let sent: i64 = traffic.streams.iter().filter(|it| it.from == 1).map(|it| it.rate.value).sum();
+        100 * sent / traffic.stations[1].limit.as_ref().expect("a limit").value
+    };
+
+    assert_eq!(Vec::from_iter(after.stations.iter().map(|it| it.stage)), [0, 1, 2, 2]);
+    assert!(percent_used(&before) < 10 && percent_used(&after) > 80, "{after:#?}");
+    assert!(before.stations[3].card.gauge == Some(0) && after.stations[3].card.gauge > Some(20));
+}
+
+#[test]
+fn a_stream_of_events_has_the_rate_of_its_load() {
+    let lesson = lesson("quotas").expect("a lesson");
+    let rates = traffic(&lesson, &takes(&lesson, 0)[0]).map(|traffic| traffic.streams[1].rate.value);
+
+    assert_eq!(rates, [0, 5 * 800]);
+}
+
+#[test]
+fn nothing_names_the_failed_broker_before_the_learner_has() {
+    let lesson = lesson("monitoring").expect("a lesson");
+    let takes = takes(&lesson, 1);
+    let [premise, _] = traffic(&lesson, &takes[1]);
+    assert!(premise.streams.is_empty() && premise.stations[..3].iter().all(|it| it.card.party.tone == Tone::Absent));
+
+    let take = &takes[0];
+    let reel = Reel::new(&lesson, take);
+    let mut replay =
+        lab_sim::sim::timeline::beginning_with(take.premise.world.clone(), take.ending.world.actions().to_vec());
+    let screen = reel.length() / 2.0;
+    replay.seek(reel.time(screen));
+    let picture = take.plan.draw(&lesson, &take.premise.progress, true);
+    assert!(reel.frame(screen, &picture, &replay.world().view()).countdowns.is_empty());
+}
+
+#[test]
+fn mistakes_in_a_link_are_named() {
+    for (from, to, expected) in [
+        (r#"to = "old""#, r#"to = "odd""#, "write one of producer, leader, old, new"),
+        (r#"to = "old""#, r#"to = "producer""#, "the streams form a loop"),
+        (r#"to = "old""#, r#"to = "leader""#, "the streams form a loop"),
+        (r#"from = "producer", "#, "", "`from` is missing"),
+        (r#"limits = "leader""#, r#"limits = "link""#, "writes, follow, copy"),
+        ("max = 'brokers[leader].bandwidth'", "", "`max` is missing"),
+    ] {
+        let mistakes = Lesson::read(&edited(from, to)).err().unwrap_or_default();
+        assert!(mistakes.iter().any(|it| it.to_string().contains(expected)), "{to}: {mistakes:?}");
+    }
+}
