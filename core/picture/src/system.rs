@@ -43,10 +43,18 @@ pub struct Actor {
     /// The ID and the name of each client.
     pub clients: Vec<(NodeId, String)>,
     pub work: Option<Work>,
-    /// A connector's converter and transformations, each with the value that it has made of the latest record.
-    pub stages: Vec<(String, Option<String>)>,
+    pub stages: Vec<Stage>,
     /// Its state stores, and the tables that no other actor uses.
     pub tables: Vec<Table>,
+}
+
+/// A connector's converter, or one of its transformations.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Stage {
+    pub name: String,
+    /// The value that it has made of the actor's record.
+    pub value: Option<String>,
+    pub has_failed: bool,
 }
 
 /// The record that an actor is processing, or has processed last.

@@ -2,7 +2,7 @@
 
 use lab_common::id::NodeId;
 use lab_runtime::{
-    trace::EventKind,
+    trace::{EventKind, PipelineEvent},
     view::{ApplicationPhase, ApplicationView, ClientView, ProcessState, SourceKind, StoreView},
 };
 
@@ -78,7 +78,7 @@ impl<'a> Source<'a> {
             party: Party { part, name: self.title(team[0]).0, state, tone },
             clients: team.iter().map(|client| (client.who().id, client.who().name.to_owned())).collect(),
             work: work.map(|(_, work)| work),
-            stages: applications().flat_map(work::stages).collect(),
+            stages: applications().flat_map(|it| work::stages(it, self.labels)).collect(),
             tables: applications().flat_map(|it| self.stores(it)).collect(),
             name,
         }
@@ -121,6 +121,17 @@ impl<'a> Source<'a> {
         }
     }
 
+    /// Returns the number of changelog records that a client has restored since the latest crash.
+    fn restored(&self, client: NodeId) -> Option<u64> {
+        let failure = self.events.iter().rposition(|event| event.kind == EventKind::Killed)?;
+        let own = self.events[failure..].iter().filter(|event| event.node == client);
+        let counts = own.filter_map(|event| match event.kind {
+            EventKind::Pipeline(PipelineEvent::Restored { records, .. }) => Some(records),
+            _ => None,
+        });
+        counts.reduce(u64::saturating_add)
+    }
+
     /// Returns an application's state store, and its standby replicas of other instances' stores (KIP-1071).
     fn stores(&self, application: &ApplicationView) -> Vec<Table> {
         let Some(topology) = application.topology.as_deref() else { return Vec::new() };
@@ -141,12 +152,17 @@ impl<'a> Source<'a> {
 
         let mut tables = Vec::new();
         if topology.join.is_some() || work::processors(topology).any(|it| work::AGGREGATIONS.contains(&it)) {
-            tables.push(table("store", "State store", topology.stores.iter().collect()));
+            let mut store = table("store", "State store", topology.stores.iter().collect());
+            let has_standby = application.streams.iter().flat_map(|it| &it.tasks).any(|task| task.is_standby);
+            if let Some(records) = self.restored(application.consumer.id).filter(|_| store.size > 0 && !has_standby) {
+                store.party.state = format!("{records} restored");
+            }
+            tables.push(store);
         }
         let tasks = application.streams.iter().flat_map(|it| &it.tasks);
         let replicas: Vec<&StoreView> = tasks.filter_map(|task| task.replica.as_ref()).collect();
         if !replicas.is_empty() && application.consumer.process != ProcessState::Down {
-            tables.push(table("standby", "Standby replica", replicas));
+            tables.push(table("standby", "Standby", replicas));
         }
         tables
     }

@@ -4,8 +4,8 @@ use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     trace::{EventKind, GroupEvent, PipelineEvent, ShareOutcome},
     view::{
-        ClientView, ConsumerView, DeliveryState, ExternalView, Headline, ProcessState, QueueView, SharePartitionView,
-        SourceKind, TableView, TopologyView,
+        ClientView, ConsumerView, DeliveryState, ExternalView, Headline, InTransaction, ProcessState, QueueView,
+        ReplicaView, SharePartitionView, SourceKind, TableView, TopologyView,
     },
 };
 
@@ -132,19 +132,25 @@ impl Source<'_> {
     }
 
     fn table(&self, database: &ExternalView, table: &TableView) -> Table {
-        let latest = self.events.iter().rev().find_map(|event| match &event.kind {
+        let written = Vec::from_iter(self.events.iter().filter_map(|event| match &event.kind {
             EventKind::Pipeline(PipelineEvent::Inserted { table: name, key, .. }) if *name == table.name => Some(key),
             _ => None,
-        });
-        let latest = table.tail.iter().rposition(|row| Some(&row.key) == latest);
+        }));
+        let latest = table.tail.iter().rposition(|row| written.last() == Some(&&row.key));
         let rows = table.tail.iter().enumerate().map(|(at, row)| TableRow {
             key: row.key.clone(),
             value: row.value.clone(),
             is_duplicate: table.duplicates > 0 && table.tail[..at].iter().any(|earlier| earlier.id == row.id),
             is_latest: latest == Some(at),
         });
+
+        // The view moves an updated row to the end. With one row for each key, it keeps its place here.
+        let mut rows = Vec::from_iter(rows);
+        if table.rows == rows.len() && rows.iter().all(|row| rows.iter().filter(|it| it.key == row.key).count() == 1) {
+            rows.order_by_key(|row| written.iter().position(|key| **key == row.key));
+        }
         let party = external_party("table", &table.name, database, String::new());
-        Table { name: table.name.clone(), party, rows: rows.collect(), size: table.rows }
+        Table { name: table.name.clone(), party, rows, size: table.rows }
     }
 
     fn partition(&self, headline: &Headline, is_whole_topic: bool) -> Station {
@@ -172,8 +178,9 @@ impl Source<'_> {
             };
             let (remark, tone) = match (tile.kind, &share, slowest) {
                 (TileKind::Aborted, ..) => ("aborted", Tone::Plain),
+                _ if log.is_some_and(|log| is_repeated(log, tile.offset)) => ("repeated", Tone::Bad),
                 (TileKind::Removed | TileKind::Open, ..) | (_, None, None) => ("", Tone::Plain),
-                (_, Some(share), _) => self.delivery(share, tile.offset),
+                (_, Some(share), _) => return self.delivery(share, tile),
                 _ if readers.iter().any(is_held) => ("active", Tone::Leader),
                 (_, _, Some(slowest)) if tile.offset < slowest => ("read", Tone::Plain),
                 _ => WAITS,
@@ -222,8 +229,9 @@ impl Source<'_> {
         })
     }
 
-    /// Returns the delivery state of a share group's record (KIP-932).
-    fn delivery(&self, share: &SharePartitionView, offset: i64) -> (&'static str, Tone) {
+    /// Returns a share group's record with its delivery state (KIP-932).
+    fn delivery(&self, share: &SharePartitionView, tile: Tile) -> Stored {
+        let offset = tile.offset;
         // Below the start offset, the share-partition no longer knows how a delivery ended.
         let ending = self.events.iter().rev().find_map(|event| match &event.kind {
             EventKind::Group(GroupEvent::Settled { records, outcome, archived })
@@ -231,19 +239,32 @@ impl Source<'_> {
                     && records.partition == share.name
                     && (records.first..=records.last).contains(&offset) =>
             {
-                Some((*outcome, *archived))
+                Some((*outcome, *archived, records.delivery_count))
             }
             _ => None,
         });
-        match (share.range_at(offset).map(|range| range.state), ending) {
-            (_, Some((ShareOutcome::Accepted, _))) => ("done", Tone::Good),
-            (_, Some((_, true))) => ("archived", Tone::Down),
-            (Some(DeliveryState::Acquired), _) => ("locked", Tone::Leader),
-            (Some(DeliveryState::Available), _) => WAITS,
-            (None, _) if offset >= share.start_offset => WAITS,
-            _ => ("", Tone::Plain),
-        }
+
+        let (remark, tone) = match (share.range_at(offset).map(|range| (range.state, range.delivery_count)), ending) {
+            (_, Some((ShareOutcome::Accepted, ..))) => ("done".into(), Tone::Good),
+            (_, Some((_, true, count @ 2..))) => (format!("archived, try {count}"), Tone::Down),
+            (_, Some((_, true, _))) => ("archived".into(), Tone::Down),
+            (Some((DeliveryState::Acquired, count @ 2..)), _) => (format!("try {count}"), Tone::Leader),
+            (Some((DeliveryState::Acquired, _)), _) => ("locked".into(), Tone::Leader),
+            (Some((DeliveryState::Available, _)) | None, _) if offset >= share.start_offset => {
+                (WAITS.0.into(), WAITS.1)
+            }
+            _ => (String::new(), Tone::Plain),
+        };
+        Stored { tile, remark, tone }
     }
+}
+
+/// Whether an earlier record of `log` has the same event ID and value as the one at `offset`, and was not aborted.
+fn is_repeated(log: &ReplicaView, offset: i64) -> bool {
+    let Some(record) = log.tail.iter().find(|it| it.offset == offset) else { return false };
+    let Some(id) = record.headers.iter().find(|(name, _)| name == "id") else { return false };
+    let mut earlier = log.tail.iter().filter(|it| it.offset < offset && it.transaction != InTransaction::Aborted);
+    earlier.any(|it| it.value == record.value && it.headers.contains(id))
 }
 
 fn queue(broker: &ExternalView, queue: &QueueView) -> Station {

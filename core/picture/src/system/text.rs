@@ -48,7 +48,7 @@ impl System {
 fn actor(actor: &Actor) -> String {
     let mut texts = vec![actor.party.to_string()];
     texts.extend(actor.work.iter().map(|work| format!("{}: {}", work.input, work.text)));
-    texts.extend(actor.stages.iter().filter_map(|(stage, value)| Some(format!("{stage}: {}", value.as_ref()?))));
+    texts.extend(actor.stages.iter().map(|it| format!("{} {}", it.name, it.value.as_deref().unwrap_or_default())));
     texts.extend(actor.tables.iter().map(table));
     texts.join(". ")
 }

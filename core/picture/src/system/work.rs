@@ -1,11 +1,13 @@
 //! The record that an actor holds, and what it has made of it.
 
+use std::collections::BTreeMap;
+
 use lab_runtime::{
     trace::{DropReason, EventKind, PipelineEvent, RecordPreview},
     view::{ApplicationView, ClientView, ConsumerView, ProcessState, RecordInProgress, TopologyView},
 };
 
-use super::{Source, Work};
+use super::{Source, Stage, Work};
 use crate::{
     marks,
     rows::{Tile, TileKind, Tone},
@@ -58,6 +60,7 @@ impl Source<'_> {
             None if is_done => self.result(application, topology, record),
             None if record.attempt > 1 => (format!("Attempt {}", record.attempt), Tone::Plain),
             None if let Some(sum) = self.addition(application, topology, record) => (sum, Tone::Plain),
+            None if let held @ 2.. = self.unacknowledged(consumer) => (format!("Working, holds {held}"), Tone::Bad),
             // The processing time passes before the first processor, whose condition may not even hold.
             None => {
                 let step = record.step.filter(|step| *step > 0).and_then(|step| topology.steps.get(step));
@@ -69,6 +72,12 @@ impl Source<'_> {
         let kind = if is_down { TileKind::Aborted } else { TileKind::Record };
         let input = Tile { offset: record.offset, key: record.key.clone(), value, kind };
         Some(Work { input, is_done, text, tone })
+    }
+
+    /// Counts the messages that a queue has pushed to `consumer`, up to its prefetch count.
+    fn unacknowledged(&self, consumer: &ConsumerView) -> usize {
+        let messages = self.view.externals.iter().flat_map(|it| &it.queues).flat_map(|queue| &queue.messages);
+        messages.filter(|message| message.holder.as_ref() == Some(&consumer.name)).count()
     }
 
     /// Returns the latest event that says what became of an application's last record.
@@ -161,12 +170,18 @@ fn aggregates_input(topology: &TopologyView) -> bool {
 }
 
 /// Returns the stages of a connector that has transformations (KIP-66).
-pub(super) fn stages(application: &ApplicationView) -> Vec<(String, Option<String>)> {
+pub(super) fn stages(application: &ApplicationView, labels: &BTreeMap<String, String>) -> Vec<Stage> {
     let Some((topology, connector)) = application.topology.as_deref().zip(application.connector()) else {
         return Vec::new();
     };
     let is_current = topology.record.as_ref().is_some_and(|it| it.step != Some(0) || it.exception.is_some());
-    let value = |stage: usize| connector.trail.get(stage + 1).filter(|_| is_current).cloned();
+    let failed = topology.record.as_ref().filter(|record| record.exception.is_some()).and_then(|record| record.step);
+    let stage = |(at, kind): (usize, &str)| Stage {
+        name: labels.get(&topology.steps[at]).map_or(kind, String::as_str).into(),
+        value: connector.trail.get(at + 1).filter(|_| is_current).cloned(),
+        has_failed: failed == Some(at),
+    };
+
     let stages = processors(topology).take(connector.stages).filter(|_| connector.stages > 1);
-    stages.enumerate().map(|(stage, name)| (name.to_owned(), value(stage))).collect()
+    stages.enumerate().map(stage).collect()
 }

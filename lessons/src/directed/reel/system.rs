@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::{
     activity::{Channel, Content, Transfer},
+    diagnosis::application::topologies,
     frame::Flight,
     place::{Place, Spot},
     system::{ROW, System},
@@ -37,7 +38,7 @@ impl Context<'_> {
             let own = match &entry.event.kind {
                 EventKind::Group(change) => occasion.share_group(change),
                 EventKind::Pipeline(change) => occasion.external(change).map(|cue| vec![cue]),
-                kind => occasion.log(kind),
+                kind => occasion.log(kind).or_else(|| occasion.dead_letter(kind)).map(|cue| vec![cue]),
             };
             cues.extend(own.into_iter().flatten());
         }
@@ -91,7 +92,7 @@ impl Occasion<'_> {
         tiles.filter(|tile| tile.kind != TileKind::Marker).take(MAX_COLUMNS as usize).collect()
     }
 
-    fn log(&self, kind: &EventKind) -> Option<Vec<Cue>> {
+    fn log(&self, kind: &EventKind) -> Option<Cue> {
         let frame = self.entry.received.as_ref()?;
         let partition = kind.partition()?;
         let station = partition.to_string();
@@ -99,7 +100,7 @@ impl Occasion<'_> {
             EventKind::Appended { base_offset, last_offset, .. } if frame.channel == Channel::Write => {
                 (self.tiles(partition, frame.receiver, base_offset..=last_offset), self.actor(frame.sender)?, &*station)
             }
-            EventKind::RecordsRead { from, to, .. } => {
+            EventKind::RecordsRead { from, to, .. } if !self.is_reading_back() => {
                 (self.tiles(partition, frame.sender, from..=to), &*station, self.actor(frame.receiver)?)
             }
             _ => return None,
@@ -107,11 +108,31 @@ impl Occasion<'_> {
 
         // A batch travels as one stack, with its first record on top.
         let offsets = tiles.first()?.offset..tiles.last()?.offset + 1;
-        Some(vec![self.arrival(Transfer { offsets, ..carrying(frame, tiles[0].clone()) }, from, to)?])
+        self.arrival(Transfer { offsets, ..carrying(frame, tiles[0].clone()) }, from, to)
     }
 
-    /// Returns the records that a leader locks for a member or writes to the dead-letter topic, or a member's
-    /// acknowledgement (KIP-932, KIP-1191).
+    /// Whether a running source task reads the position that it has just stored, which changes nothing.
+    fn is_reading_back(&self) -> bool {
+        let event = self.entry.event;
+        topologies(&self.cx.before(event.at).view)
+            .any(|(it, topology)| it.consumer.id == event.node && topology.position.is_some())
+    }
+
+    /// Returns the record that a leader appends to a share group's dead-letter topic (KIP-1191).
+    fn dead_letter(&self, kind: &EventKind) -> Option<Cue> {
+        let EventKind::Appended { partition: topic, base_offset, as_leader: true, .. } = kind else { return None };
+        self.cx.entries.iter().find_map(|later| match &later.event.kind {
+            EventKind::Group(GroupEvent::DeadLettered { partition, first, to, offset, .. })
+                if (to, offset) == (topic, base_offset) =>
+            {
+                let tile = self.tiles(partition, later.event.node, *first..=*first).pop()?;
+                self.arrival(self.handover(tile), &partition.to_string(), &to.to_string())
+            }
+            _ => None,
+        })
+    }
+
+    /// Returns the records that a leader locks for a member, or a member's acknowledgement (KIP-932).
     fn share_group(&self, change: &GroupEvent) -> Option<Vec<Cue>> {
         let leader = self.entry.event.node;
         match change {
@@ -129,10 +150,6 @@ impl Occasion<'_> {
                     ShareOutcome::Gap | ShareOutcome::LockExpired | ShareOutcome::SessionClosed => return None,
                 };
                 Some(vec![self.acknowledgement(content, records.first, &records.partition.to_string())?])
-            }
-            GroupEvent::DeadLettered { partition, first, last, to, .. } => {
-                let tiles = self.tiles(partition, leader, *first..=*last).into_iter();
-                tiles.map(|tile| self.arrival(self.handover(tile), &partition.to_string(), &to.to_string())).collect()
             }
             _ => None,
         }

@@ -7,10 +7,10 @@ use lab_picture::{
 
 use crate::views::directed::geometry::{NARROW_PX, text_width};
 
-/// The least widths in a line of an actor, of one with buttons, and of a log. With less, the lines become columns.
-const ACTOR_PX: f64 = 140.0;
-const CONTROLLED_ACTOR_PX: f64 = 165.0;
-const LOG_PX: f64 = 190.0;
+/// The least widths in a line of an actor and of a log. With less, the lines become columns.
+const LEAST_PX: (f64, f64) = (140.0, 190.0);
+/// The same on the map, whose actors have buttons, and which has too little height for long columns.
+const LEAST_ON_MAP_PX: (f64, f64) = (165.0, 92.0);
 /// The width in a line of a table, and of a minor log.
 const SMALL_PX: f64 = 150.0;
 /// The number of lines of text that a column of actors has space for.
@@ -26,22 +26,24 @@ pub(super) struct Layout {
     pub is_upright: bool,
     is_narrow: bool,
     log_px: f64,
+    small_px: f64,
     /// The number of lines over which a log's records may wrap.
     log_lines: usize,
     pub table_rows: usize,
 }
 
 impl Layout {
-    pub fn new(system: &System, width: f64, has_controls: bool) -> Self {
+    pub fn new(system: &System, width: f64, is_on_map: bool) -> Self {
         let stations = system.stations.len();
         let small = system.stations.iter().filter(|it| it.is_minor || matches!(it.contents, Contents::Rows(_))).count();
         let areas = system.stations.chunk_by(|a, b| a.area == b.area).count();
-        let free = width - SMALL_PX * small as f64 - SPACING_PX * (stations + 2 * areas - stations.min(1)) as f64;
-        let level_log_px = free / (stations - small).max(1) as f64;
+        let free = width - SPACING_PX * (stations + 2 * areas).saturating_sub(1) as f64;
+        let small_px = SMALL_PX.min(free / stations.max(1) as f64);
+        let level_log_px = (free - small_px * small as f64) / (stations - small).max(1) as f64;
 
         let is_narrow = width < NARROW_PX;
-        let actor_px = if has_controls { CONTROLLED_ACTOR_PX } else { ACTOR_PX };
-        let is_upright = is_narrow || level_log_px < LOG_PX || width < actor_px * system.actors.len() as f64;
+        let (actor_px, least_log_px) = if is_on_map { LEAST_ON_MAP_PX } else { LEAST_PX };
+        let is_upright = is_narrow || level_log_px < least_log_px || width < actor_px * system.actors.len() as f64;
         let log_px = match () {
             () if is_narrow => 0.42 * width,
             () if is_upright => 0.5 * width,
@@ -53,11 +55,14 @@ impl Layout {
         let tables: usize = system.actors.iter().map(|actor| actor.tables.len()).sum();
         let spare_lines = COLUMN_LINES.saturating_sub(3 * system.actors.len() + 2 * tables);
         let table_rows = if is_upright { (spare_lines / tables.max(1)).clamp(2, 4) } else { 4 };
-        Self { is_upright, is_narrow, log_px, log_lines, table_rows }
+        Self { is_upright, is_narrow, log_px, small_px, log_lines, table_rows }
     }
 
     pub fn style(&self) -> String {
-        format!("--log:{:.0}px;--small:{SMALL_PX}px;--name:{NAME_PX}px;--lines:{}", self.log_px, self.log_lines)
+        format!(
+            "--log:{:.0}px;--small:{:.0}px;--name:{NAME_PX}px;--lines:{}",
+            self.log_px, self.small_px, self.log_lines
+        )
     }
 
     pub fn tile_px(&self, tile: &Tile) -> f64 {
@@ -65,7 +70,7 @@ impl Layout {
         let key_px = text_width(tile.key.as_deref().unwrap_or_default(), 13.0).min(2.0 * least);
         let ems = tile.value.chars().map(|letter| match letter {
             'A'..='Z' | 'm' | 'w' => 0.8,
-            'i' | 'j' | 'l' | ' ' | '.' | ',' | ':' | '"' | '{' | '}' => 0.38,
+            'i' | 'j' | 'l' | ' ' | '.' | ',' | ':' | '"' | '{' | '}' => 0.42,
             _ => 0.58,
         });
         ((ems.sum::<f64>() * font_px).max(key_px) + 6.0).max(least).round()
@@ -77,7 +82,7 @@ impl Layout {
         let line_px = match () {
             () if self.is_narrow => self.log_px - LOG_FRAME_PX.1,
             () if self.is_upright => self.log_px - LOG_FRAME_PX.0 - NAME_PX,
-            () if station.is_minor => SMALL_PX - LOG_FRAME_PX.0,
+            () if station.is_minor => self.small_px - LOG_FRAME_PX.0,
             () => self.log_px - LOG_FRAME_PX.0,
         };
         let most_lines = if station.is_minor { 1 } else { self.log_lines };

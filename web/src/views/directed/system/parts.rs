@@ -2,8 +2,10 @@
 
 use lab_lessons::Part;
 use lab_picture::{
+    activity::Channel,
+    place::Spot,
     rows::{Party, Pin, Tile, Tone},
-    system::{Actor, Contents, Station, Stored, Table, TableRow, Work},
+    system::{Actor, Contents, ROW, Stage, Station, Stored, Table, TableRow, Work},
 };
 use yew::prelude::*;
 
@@ -47,16 +49,24 @@ impl Drawing<'_> {
         let lit = self.lit(&["application", "consumer", "producer"], &clients);
         let extras =
             self.props.extras.iter().filter(|(of, _)| clients.contains(&of.as_str())).map(|(_, it)| it.clone());
-        let stage =
-            |(name, value): &(String, Option<String>)| html! { <li><span>{ name }</span><b>{ value.clone() }</b></li> };
+        let key = KeyStyle::of(actor.work.as_ref().and_then(|work| work.input.key.as_deref())).class;
+        let stage = |stage: &Stage| {
+            html! {
+                <li class={classes!(key, stage.has_failed.then_some("is-bad"))}>
+                    <span>{ &stage.name }</span>
+                    if stage.has_failed { <Glyph name="x" /> } else if let Some(value) = &stage.value { <b>{ value }</b> }
+                </li>
+            }
+        };
         let table = |table: &Table| html! { <div class={classes!("sy-held", tone_class(table.party.tone))}>{ self.table(table) }</div> };
 
         let work = match &actor.work {
+            Some(work) if self.is_arriving(name, work) => Html::default(),
             Some(work) => self.work(work),
             None => html! { if party.tone == Tone::Plain { <small>{ "Idle" }</small> } },
         };
         let only_writes = actor.clients.len() == 1 && party.part.starts_with("producer");
-        let weight = if only_writes { 2 } else { 3 + actor.tables.len() * 3 / 2 + actor.stages.len().min(3) };
+        let weight = if only_writes { 2 } else { 3 + actor.tables.len() * 3 / 2 + 2 * actor.stages.len().min(2) };
         html! {
             <div key={name.clone()} class={classes!("dr-row", "dr-part", "sy-part", "sy-actor", tone_class(party.tone), lit)} style={format!("--weight:{weight}")}
                 data-part={party.part.clone()} data-place={part_place(self.index(name)).to_string()}>
@@ -70,6 +80,14 @@ impl Drawing<'_> {
                 { self.spot(name) }
             </div>
         }
+    }
+
+    /// Whether a record that a broker has handed to the actor `name` is still on its wire.
+    fn is_arriving(&self, name: &str, work: &Work) -> bool {
+        let mut handed = self.props.frame.travelling().filter(|it| it.transfer.channel == Channel::Handover);
+        handed.any(|it| {
+            it.to.spot_in(ROW) == Some(&Spot::Item(name.into())) && it.transfer.offsets.start == work.input.offset
+        })
     }
 
     fn work(&self, work: &Work) -> Html {
