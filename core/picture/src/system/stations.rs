@@ -2,7 +2,7 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
-    trace::{EventKind, GroupEvent, PipelineEvent, ShareOutcome},
+    trace::{EventKind, GroupEvent, PipelineEvent, Recovery, ShareOutcome},
     view::{
         ClientView, ConsumerView, DeliveryState, ExternalView, Headline, InTransaction, ProcessState, QueueView,
         ReplicaView, SharePartitionView, SourceKind, TableView, TopologyView,
@@ -182,7 +182,7 @@ impl Source<'_> {
                 (TileKind::Removed | TileKind::Open, ..) | (_, None, None) => ("", Tone::Plain),
                 (_, Some(share), _) => return self.delivery(share, tile),
                 _ if readers.iter().any(is_held) => ("active", Tone::Leader),
-                (_, _, Some(slowest)) if tile.offset < slowest => ("read", Tone::Plain),
+                (_, _, Some(slowest)) if tile.offset < slowest => self.fate(name, tile.offset),
                 _ => WAITS,
             };
             Stored { tile, remark: remark.into(), tone }
@@ -198,6 +198,24 @@ impl Source<'_> {
             is_atomic: false,
             pins: Vec::new(),
             contents: Contents::Records(tiles.into_iter().map(stored).collect(), has_earlier),
+        }
+    }
+
+    /// Returns the word for a record that its readers have passed.
+    fn fate(&self, name: &TopicPartition, at: i64) -> (&'static str, Tone) {
+        let recovery = self.events.iter().rev().find_map(|event| match &event.kind {
+            EventKind::Pipeline(PipelineEvent::Failed { partition, offset, then, .. })
+                if (partition, *offset) == (name, at) =>
+            {
+                Some(then)
+            }
+            _ => None,
+        });
+        match recovery {
+            Some(Recovery::Skip) => ("skipped", Tone::Down),
+            Some(Recovery::RetryTopic(_) | Recovery::DeadLetter(_)) => ("failed", Tone::Down),
+            Some(Recovery::Retry) => ("retried", Tone::Plain),
+            _ => ("read", Tone::Plain),
         }
     }
 
