@@ -97,8 +97,12 @@ impl Cast {
             // may be drawn in advance.
             let is_scripted = client.kind == NodeKind::Producer;
             let is_past = fact.event < plan.opening.since;
-            let mut at_premise = plan.opening.view.clients.iter().map(|client| client.who());
-            if !is_past || !is_scripted && at_premise.any(|it| it.id == client.id && it.process != ProcessState::Down) {
+            let premise = &plan.opening.view;
+            let is_still_active = || match is_scripted {
+                true => premise.producers().any(|it| it.id == client.id && it.waiting > 0),
+                false => places::state(premise, client.id).is_some_and(|it| it != ProcessState::Down),
+            };
+            if !is_past || is_still_active() {
                 cast.add(role(client.id), &fact.field("topic").to_string(), is_scripted || is_past);
             }
         }

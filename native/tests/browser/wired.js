@@ -3,8 +3,8 @@
 async () => {
   const PARTS = ".dr-part, .dr-queue, .dr-tally, .sy-part, .sc-card";
   const WIRES = ".mo-wire > .mo-line, .dr-links path, .sc-wires path";
-  // A hop takes at least 600 ms of a step's 36 s.
-  const STEP_PERCENT = 1.5;
+  // A hop takes at least 600 ms, so this meets every hop in a step of up to 20 s.
+  const STEP_PERCENT = 3;
   const STEP_PX = 4;
   const TOLERANCE_PX = 5;
   // A tile is higher than the gap between two rows, and so may reach into a part's padding.

@@ -35,6 +35,8 @@ const INSET_PX: f64 = 26.0;
 const CORNER_PX: f64 = 16.0;
 /// The least width of a countdown in two lines.
 const COUNTDOWN_PX: f64 = 180.0;
+/// In less space, its words would reach into the first row, so it shows only its time.
+const WORDED_PX: f64 = 125.0;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct MovingPictureProps {
@@ -260,7 +262,9 @@ impl<'a> Sheet<'a> {
         let draw = |(index, countdown): (usize, &Countdown)| {
             let x = left + width * (index as f64 + 0.5);
             let style = format!("--x:{x:.0}px;--y:{y:.0}px;max-width:{:.0}px", width - GAP_PX);
-            html! { <span class="mo-flight is-countdown" {style}>{ ring(countdown.timer, "The wait") }{ countdown.text() }</span> }
+            let seconds = countdown.timer.left_ms.div_ceil(1000);
+            let text = if width < WORDED_PX { format!("{seconds} s") } else { countdown.text() };
+            html! { <span class="mo-flight is-countdown" {style}>{ ring(countdown.timer, "The wait") }{ text }</span> }
         };
         shown.into_iter().enumerate().map(draw).collect()
     }
