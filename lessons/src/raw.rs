@@ -175,7 +175,7 @@ pub(crate) struct RawStep {
     #[serde(default)]
     pub subject: Vec<Text>,
     /// The rows in which **Show me** plays the step's `quiz`. They may use its values. The default is the `subject` of
-    /// the step with the most similar actions, without its cards.
+    /// the step with the most similar actions, without its declared rows.
     #[serde(default)]
     pub show_me: Vec<Text>,
     /// The offsets to mark: `committed:GROUP`, `position:CONSUMER`, `share-start:GROUP`, `high-watermark`,

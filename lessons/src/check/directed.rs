@@ -37,6 +37,8 @@ impl Check<'_> {
                 self.tries(index, direction, play, is_thorough);
             } else if take.step == index {
                 self.take(take, direction, "");
+            } else if let Some(before) = Take::before_question(lesson, index, &takes) {
+                self.show_me(&before, index);
             } else if let StepKind::Predict(name) = &step.kind
                 && let Some(template) = lesson.quiz(name)
             {
@@ -51,6 +53,18 @@ impl Check<'_> {
         }
         if takes.last().is_some_and(|take| !take.ending.progress.passed) {
             self.report("goal", "", "the steps do not meet every goal", "make the goals match the steps");
+        }
+    }
+
+    /// Checks the picture of a closing question. Borrowed rows are not the author's choice, so only the course fails.
+    fn show_me(&mut self, before: &Take, step: usize) {
+        let problems = match before.then_question(self.lesson, step, self.lesson.seed) {
+            Ok(take) if self.rules == Rules::Course => take.plan.problems,
+            Ok(_) => Vec::new(),
+            Err(why) => vec![why],
+        };
+        for problem in problems {
+            self.report(&Captions::of(self.lesson, step).key, "in Show me", problem, SEE_FORMAT);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use super::{Direction, Opening, RowKind, Take, of, take::Moment};
+use super::{Direction, Opening, Take, of, take::Moment};
 use crate::{
     Lesson, Step, StepKind, Template,
     fork::{self, Reveal},
@@ -43,20 +43,19 @@ fn shared_words(lines: &[String], others: &[String]) -> usize {
 }
 
 fn borrowed(picture: &Direction, question: &Direction) -> Direction {
-    // A card states what happens in its own step, which need not be true in the question.
-    let is_card =
-        |name: &String| picture.rows.iter().any(|it| it.name == *name && matches!(it.kind, RowKind::Cards(_)));
+    // A declared row tells what happens in its own step, which need not be true in the question.
+    let is_declared = |name: &String| picture.rows.iter().any(|row| row.name == *name);
     let mut subject = picture.subject.clone();
-    if !subject.iter().all(is_card) {
-        subject.retain(|name| !is_card(name));
+    if !subject.iter().all(is_declared) {
+        subject.retain(|name| !is_declared(name));
     }
 
     Direction {
         subject,
         rows: picture.rows.clone(),
         sampled: picture.sampled.clone(),
-        pins: picture.pins.clone(),
-        stamp: picture.stamp.clone(),
+        pins: if question.pins.is_empty() { &picture.pins } else { &question.pins }.clone(),
+        stamp: question.stamp.clone().or_else(|| picture.stamp.clone()),
         ..question.clone()
     }
 }
