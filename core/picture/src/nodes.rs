@@ -184,8 +184,13 @@ fn racks(view: &ClusterView, nodes: &[Node]) -> Vec<(String, Party)> {
 
     let rack = |name: String| {
         let mut own = view.nodes.iter().filter(|node| node.rack.as_ref() == Some(&name));
-        let (state, tone) =
-            if own.all(|node| node.process == ProcessState::Down) { ("Off", Tone::Down) } else { ("", Tone::Plain) };
+        let mut drawn = nodes.iter().filter(|node| node.rack.as_ref() == Some(&name));
+        let has_client = drawn.any(|node| node.tier() == Tier::Clients && node.card.party.tone != Tone::Down);
+        let (state, tone) = if !has_client && own.all(|node| node.process == ProcessState::Down) {
+            ("Off", Tone::Down)
+        } else {
+            ("", Tone::Plain)
+        };
         let party = Party { part: format!("rack:{name}"), name: format!("Rack {name}"), state: state.into(), tone };
         (name, party)
     };

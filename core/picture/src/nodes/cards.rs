@@ -147,7 +147,7 @@ impl Context<'_> {
                 match Standing::of(self.view, only, node.id) {
                     Standing::Leader if (partition.isr.len() as i32) < partition.min_insync_replicas => {
                         return Some((
-                            format!("ISR {}, min. {}", partition.isr.len(), partition.min_insync_replicas),
+                            format!("{} in sync, {} needed", partition.isr.len(), partition.min_insync_replicas),
                             Tone::Bad,
                         ));
                     }
@@ -166,7 +166,10 @@ impl Context<'_> {
     }
 
     fn records(&self, log: &ReplicaView) -> Vec<Tile> {
-        let replicas = cluster::brokers(self.view).filter_map(|(_, broker)| broker.replica(&log.name));
+        // A new leader or a restarted broker can have a lower high watermark than its predecessor (KIP-207).
+        let replicas = cluster::brokers(self.view)
+            .chain(cluster::brokers(self.premise))
+            .filter_map(|(_, broker)| broker.replica(&log.name));
         let highest = replicas.map(|it| it.high_watermark).max().filter(|_| !self.selection.has_watermarks);
         let mut tiles = newest(log, log.log_end_offset);
         for tile in tiles.iter_mut().filter(|tile| tile.offset >= highest.unwrap_or(log.high_watermark)) {
@@ -179,7 +182,10 @@ impl Context<'_> {
         let who = self.view.clients.iter().map(|client| client.who()).find(|client| client.id == id)?;
         let mut lines = Vec::new();
         let (kind, state, contents) = if let Some(producer) = self.view.producers().find(|it| it.id == id) {
-            if producer.waiting > 0 || producer.failed > 0 {
+            // While it cannot connect, its last error is that of an earlier leader.
+            let mut leaders = self.headlines.iter().filter_map(|it| self.view.node(NodeId(it.partition.leader)));
+            let can_connect = leaders.all(|leader| leader.wrong_address.is_none());
+            if producer.waiting > 0 && can_connect || producer.failed > 0 {
                 lines.extend(producer.failure.as_ref().map(|it| line("error", it.exception.clone(), Tone::Bad)));
             }
             let failed = if producer.failed > 0 { format!(", {} failed", producer.failed) } else { String::new() };

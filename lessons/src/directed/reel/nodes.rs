@@ -21,7 +21,7 @@ use crate::directed::{
     plan::Source,
 };
 
-/// A channel with its sender and receiver, and whether the frame reports an error.
+/// A channel with its sender and receiver, and whether the frame causes or reports an error.
 type Kind = (Channel, NodeId, NodeId, bool);
 
 impl Context<'_> {
@@ -47,7 +47,10 @@ impl Context<'_> {
     /// Lets the first traffic of each kind travel, and adds its kind to `seen`. Later records only flash.
     fn node_cue(&self, flight: Flight, seen: &mut Vec<Kind>) -> Option<Cue> {
         let transfer = &flight.transfer;
-        let is_error = matches!(transfer.content, Content::Message { tone: Tone::Bad, .. });
+        let is_error = match transfer.channel {
+            Channel::Write => self.is_rejected(transfer),
+            _ => matches!(transfer.content, Content::Message { tone: Tone::Bad, .. }),
+        };
         let kind = (transfer.channel, transfer.sender, transfer.receiver, is_error);
         let is_traffic =
             matches!(transfer.channel, Channel::Write | Channel::Acknowledge | Channel::Replicate | Channel::Read);
@@ -59,6 +62,11 @@ impl Context<'_> {
         let at = transfer.sent_at;
         matches!(transfer.channel, Channel::Write | Channel::Read)
             .then(|| Cue::at(at, Flight { is_pulse: true, ..flight }))
+    }
+
+    fn is_rejected(&self, write: &Transfer) -> bool {
+        let rejections = self.entries.iter().filter(|it| matches!(it.event.kind, EventKind::AppendRefused { .. }));
+        rejections.filter_map(|it| it.received.as_ref()).any(|request| request.event == write.event)
     }
 
     /// Returns `transfer` with the label that the row gives it, if it belongs to the `selection`.

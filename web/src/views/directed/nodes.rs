@@ -96,7 +96,9 @@ impl Cx<'_> {
 
         let line = |line: &Line| {
             let (key, value) = line.text.split_at(line.text.find('=').map_or(0, |at| at + 1));
-            html! { <p class={classes!("nd-line", tone_class(line.tone))}><span>{ key }</span><b>{ value }</b></p> }
+            // Equal settings have the same colour.
+            let colour = (!key.is_empty()).then(|| KeyStyle::of(Some(value)).class);
+            html! { <p class={classes!("nd-line", tone_class(line.tone))}><span>{ key }</span><b class={classes!(colour)}>{ value }</b></p> }
         };
         let notes = self.row.notes.iter().filter(|note| note.is_due && note.item.as_ref() == Some(&card.name));
         let numbers = notes

@@ -61,11 +61,11 @@ impl Tiers {
         Some(Route(vec![start, (start.0, y), (end.0, y), end]))
     }
 
-    /// Draws the wires. Where several share a stretch, a working one is on top.
+    /// Draws the wires. Where several share a stretch, a silent one is below.
     pub(super) fn draw(&self, places: &Places) -> Html {
-        let broken = self.wires.iter().filter(|wire| wire.state != WireState::Working);
-        let working = self.wires.iter().filter(|wire| wire.state == WireState::Working);
-        broken.chain(working).filter_map(|wire| Some(draw(wire, &self.lay(places, wire)?))).collect()
+        let silent = self.wires.iter().filter(|wire| wire.state == WireState::Silent);
+        let others = self.wires.iter().filter(|wire| wire.state != WireState::Silent);
+        silent.chain(others).filter_map(|wire| Some(draw(wire, &self.lay(places, wire)?))).collect()
     }
 }
 
@@ -81,12 +81,15 @@ fn draw(wire: &Wire, route: &Route) -> Html {
         WireState::CrossRack => (Some("is-far"), Some("Crosses zones")),
         WireState::Slow => (Some("is-slow"), Some("Slow link")),
         WireState::Silent => (Some("is-silent"), None),
-        WireState::Unreachable => (Some("is-cut"), Some("✕ Cannot connect")),
+        WireState::Unreachable => {
+            (Some("is-cut"), Some(if wire.channel == Channel::Replicate { "✕" } else { "✕ Cannot connect" }))
+        }
         WireState::Rejected => (Some("is-cut"), Some("✕ Rejected")),
     };
 
     // The wires from a controller share all but their last stretch.
-    let (x, y) = route.at(if wire.channel == Channel::FromController { 1.0 - LANE_PX / route.length() } else { 0.5 });
+    let (x, y) =
+        route.at(if wire.channel == Channel::FromController { 1.0 - (LANE_PX + 4.0) / route.length() } else { 0.5 });
     html! {
         <g class={classes!("mo-wire", kind, state)}>
             <path class="mo-line" d={route.path()} />
