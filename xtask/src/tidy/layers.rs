@@ -9,7 +9,7 @@ const ORDERS: [(&str, &str); 2] = [
         "base \
          state/model state/embedding state/memory state/settings state/history state/library state/ui state/words state/browse state/backend \
          state/challenge state/path state/lab state/context \
-         views/widgets views/directed views/motion views/charts views/scene views/cluster views/timeline views/console views/inspector views/quiz \
+         views/widgets views/motion views/directed views/charts views/scene views/cluster views/timeline views/console views/inspector views/quiz \
          views/lesson views/build views/verdict \
          pages/design pages/challenge pages/site pages/home pages/frame pages/interview pages/keys \
          pages/shell pages/sandbox pages/browse pages/bridge pages/embed pages/plain app embedded main",

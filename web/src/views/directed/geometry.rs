@@ -2,8 +2,8 @@
 
 use lab_lessons::directed::picture::{Axis, Body, Picture, Row};
 
-/// Below this width, names stand above their cells.
-pub(crate) const NARROW_PX: f64 = 640.0;
+use super::NARROW_PX;
+
 /// A narrow picture shows context only up to this number of columns.
 const NARROW_COLUMNS: i64 = 5;
 /// Fewer columns would make tiles too wide, and leave no space for a callout beside them.

@@ -3,6 +3,7 @@
 mod actors;
 mod geometry;
 mod group;
+mod moving;
 pub(crate) mod nodes;
 mod notes;
 mod parts;
@@ -30,7 +31,8 @@ use lab_runtime::machine::Time;
 use yew::prelude::*;
 
 use self::geometry::Geometry;
-pub(crate) use self::{geometry::NARROW_PX, group::FULL_PILE, parts::chip, records::tile_class, system::SystemView};
+pub(crate) use self::{group::FULL_PILE, moving::MovingPicture, parts::chip, system::SystemView};
+pub(crate) use crate::views::widgets::style::{NARROW_PX, tile_class, tone_class};
 use crate::{
     base::{hooks::use_size, icon::Glyph},
     views::{motion::use_revision, widgets::text::filled},
@@ -257,17 +259,5 @@ fn glyph(party: &Party) -> &'static str {
         _ if party.tone == Tone::Good => "done",
         _ if party.tone == Tone::Bad => "alert",
         _ => "info",
-    }
-}
-
-pub(crate) fn tone_class(tone: Tone) -> Option<&'static str> {
-    match tone {
-        Tone::Plain => None,
-        Tone::Good => Some("is-good"),
-        Tone::Bad => Some("is-bad"),
-        Tone::Leader => Some("is-leader"),
-        Tone::NewLeader => Some("is-leader is-new"),
-        Tone::Down => Some("is-down"),
-        Tone::Absent => Some("is-absent"),
     }
 }

@@ -10,6 +10,7 @@ use yew::prelude::*;
 use super::{
     Cx,
     geometry::{cell, text_width},
+    tile_class,
 };
 use crate::{base::icon::Glyph, state::model::key::KeyStyle};
 
@@ -264,19 +265,6 @@ impl Cx<'_> {
                 <>{ for tiles }</>
             </div>
         }
-    }
-}
-
-pub(crate) fn tile_class(kind: TileKind) -> Option<&'static str> {
-    match kind {
-        TileKind::Record => None,
-        TileKind::Tombstone => Some("is-tombstone"),
-        TileKind::Marker => Some("is-marker"),
-        TileKind::Open | TileKind::Uncommitted => Some("is-open"),
-        TileKind::Aborted => Some("is-aborted"),
-        TileKind::Removed | TileKind::Empty => Some("is-empty"),
-        TileKind::Wrong => Some("is-wrong"),
-        TileKind::Diverged => Some("is-diverged"),
     }
 }
 

@@ -23,7 +23,7 @@ use crate::{
         model::key::KeyStyle,
         ui::{UiAction, UiDispatcher},
     },
-    views::directed::{tile_class, tone_class},
+    views::widgets::style::{tile_class, tone_class},
 };
 
 /// The most frames of the view that are drawn at once. More would be unreadable.

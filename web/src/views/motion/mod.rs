@@ -28,7 +28,6 @@ use self::{flights::Moving, places::Places, step::Sheet, wires::Wires};
 pub(crate) use self::{
     flights::with_frames_in_flight,
     routes::Route,
-    step::MovingPicture,
     tiers::Tiers,
     wires::{Wire, WireState},
 };

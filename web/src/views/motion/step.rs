@@ -1,6 +1,4 @@
-//! A directed step's picture, and the wires and routes between its rows.
-
-use std::rc::Rc;
+//! The wires and routes between the rows of a directed step.
 
 use lab_lessons::directed::{Leg, Link, LinkKind, Surroundings, places::COUNTDOWN};
 use lab_picture::{
@@ -10,16 +8,11 @@ use lab_picture::{
 use yew::prelude::*;
 
 use super::{
-    Layer, Routing,
     places::{Bounds, Places, Point},
     ring,
     routes::Route,
-    use_revision,
 };
-use crate::{
-    base::hooks::use_size,
-    views::directed::{NARROW_PX, PictureProps, PictureView},
-};
+use crate::views::widgets::style::NARROW_PX;
 
 /// The distances from the rows at which wires run: in a wide picture with a gutter, and in any other.
 const TRACKS_PX: [[f64; 3]; 2] = [[22.0, 34.0, 46.0], [8.0, 12.0, 16.0]];
@@ -37,28 +30,6 @@ const CORNER_PX: f64 = 16.0;
 const COUNTDOWN_PX: f64 = 180.0;
 /// In less space, its words would reach into the first row, so it shows only its time.
 const WORDED_PX: f64 = 125.0;
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct MovingPictureProps {
-    pub picture: PictureProps,
-    pub surroundings: Rc<Surroundings>,
-}
-
-#[component]
-pub(crate) fn MovingPicture(props: &MovingPictureProps) -> Html {
-    let stage = use_node_ref();
-    // The parts may have moved after any render, including the one for a new size.
-    let _ = use_size(&stage);
-    let revision = use_revision();
-
-    let mut picture = props.picture.clone();
-    let frame = Rc::new(super::tiers::outside(&picture.frame.clone().unwrap_or_default(), &picture.picture));
-    picture.surroundings = props.surroundings.clone();
-    let routing = Routing::Step(props.surroundings.clone());
-    picture.children = html! { <>{ picture.children }<Layer {routing} {frame} {revision} /></> };
-    let class = classes!("dr-stage", props.surroundings.has_gutter.then_some("has-gutter"));
-    html! { <div {class} ref={stage}><PictureView ..picture /></div> }
-}
 
 /// The wires of a step's picture. Both what is drawn and what travels take their course from `laid`.
 pub(super) struct Sheet<'a> {

@@ -2,10 +2,9 @@
 
 use lab_picture::{
     activity::Channel,
-    frame::{Flight, Frame},
+    frame::Flight,
     nodes::{Wire, WireState},
-    place::{Place, Spot},
-    rows::{Body, Picture},
+    place::Place,
 };
 use yew::prelude::*;
 
@@ -97,15 +96,4 @@ fn draw(wire: &Wire, route: &Route) -> Html {
             if let Some(label) = label { <text x={format!("{x:.0}")} y={format!("{y:.0}")}>{ label }</text> }
         </g>
     }
-}
-
-/// Returns `frame` without the flights that the rows of nodes in `picture` draw themselves.
-pub(super) fn outside(frame: &Frame, picture: &Picture) -> Frame {
-    let is_inside = |place: &Place| {
-        let mut rows = picture.rows.iter().filter(|row| matches!(&row.body, Body::Nodes(it) if !it.wires.is_empty()));
-        rows.any(|row| matches!(place.spot_in(&row.id), Some(Spot::Item(_))))
-    };
-    let mut frame = frame.clone();
-    frame.flights.retain(|(flight, _)| !is_inside(&flight.from) || !is_inside(&flight.to));
-    frame
 }

@@ -10,4 +10,5 @@ pub(crate) mod meaning;
 pub(crate) mod menu;
 pub(crate) mod mirror;
 pub(crate) mod project;
+pub(crate) mod style;
 pub(crate) mod text;

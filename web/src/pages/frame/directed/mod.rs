@@ -27,8 +27,7 @@ use crate::{
         model::subject::Subject,
     },
     views::{
-        directed::PictureProps,
-        motion::MovingPicture,
+        directed::{MovingPicture, PictureProps},
         scene::SceneView,
         widgets::{health::HealthLine, mirror::WholeMirror},
     },

@@ -5,7 +5,7 @@ use lab_picture::{
     system::{Contents, Station, Stored, System},
 };
 
-use crate::views::directed::geometry::{NARROW_PX, text_width};
+use crate::views::directed::{NARROW_PX, geometry::text_width};
 
 /// The least widths in a line of an actor and of a log. With less, the lines become columns.
 const LEAST_PX: (f64, f64) = (140.0, 190.0);
