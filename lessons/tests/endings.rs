@@ -22,6 +22,7 @@ name = "pay"
 kind = "predict"
 subject = ["partitions:orders", "lane:A", "size"]
 do = [LINES]
+done = 'true'
 option = [{ name = "yes", holds = 'ever(ProduceAck{})' }, { name = "no", holds = 'never(ProduceAck{})' }]
 callout = [{ name = "stored", on = "log:orders-1", at = 'ProduceAck{}', when = 'ever(ProduceAck{})' }]
 

@@ -129,10 +129,11 @@ async fn an_incident_keeps_its_task_in_view_and_its_diagnosis_hidden() {
             "incident-saga" => ("Start application T1", "bob into refunds"),
             _ => continue,
         };
+        page.emulate_display(1280, 720, &[]).await;
         set_speed(&page, 16.0).await;
         page.press_button(button).await;
         let reply = "document.querySelector('.ls-reply.is-wrong')?.innerText ?? ''";
-        page.run_until(cause, reply, |text| text.as_str().is_some_and(|it| it.contains(cause))).await;
+        page.until(cause, reply, |text| text.as_str().is_some_and(|it| it.contains(cause))).await;
         found.extend(faults(&page, &format!("{}, after a move", incident.name), &[&frame]).await);
     }
     assert!(found.is_empty(), "{}", found.join("\n"));

@@ -231,7 +231,7 @@ impl Course {
         };
         let view = self.progress.evidence.view();
         // The latest move's other effects would read as the cause of the failure.
-        let breach = self.progress.breach(&self.lesson).filter(|_| is_lost);
+        let breach = self.progress.breach(&self.lesson).filter(|_| !self.moves.is_dismissed);
         let changes = latest
             .filter(|_| breach.is_none())
             .map(|it| it.changes.effects(view, MAX_CHANGES, it.sends))
