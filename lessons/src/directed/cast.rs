@@ -125,7 +125,7 @@ impl Cast {
             let origin = match &event.kind {
                 EventKind::Sent(frame) => match ApiKey::from_code(frame.api_key) {
                     Some(ApiKey::WriteTxnMarkers) => Some(Role::Coordinator),
-                    Some(ApiKey::Produce) | None => Some(Role::Writer(frame.from)),
+                    Some(ApiKey::Produce | ApiKey::OffsetCommit) | None => Some(Role::Writer(frame.from)),
                     Some(_) => None,
                 },
                 _ => event.cause.and_then(|cause| origins.get(&cause).copied()),

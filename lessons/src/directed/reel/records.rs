@@ -78,6 +78,8 @@ impl Context<'_> {
                 via = cards.iter().find_map(|card| places::of_part(&self.before(at).picture, card));
                 (Channel::Write, self.writer(at, frame, &partition.topic, &tile))
             }
+            // The coordinator appends one record for each offset of the request (`OffsetMetadataManager`).
+            Channel::Commit => (Channel::Commit, self.writer(at, frame, &partition.topic, &tile)),
             // The broker has made this record itself, as a coordinator does.
             _ => return None,
         };
