@@ -8,7 +8,7 @@ use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
     machine::Time,
     trace::{EventKind, PipelineEvent},
-    view::{Action, ProcessState},
+    view::{Action, ClusterView, ProcessState},
 };
 use lab_sim::{goal::Fact, sim::World};
 
@@ -143,6 +143,23 @@ impl Cast {
             };
             if let Some(role) = role.filter(|_| has_begun) {
                 self.add(role, target, false);
+            }
+        }
+    }
+
+    /// Adds the producers that the step tells to send. One that never gets metadata reports no record, and its absence
+    /// would give a prediction away.
+    pub fn add_senders(&mut self, world: &World, premise: &ClusterView) {
+        for (_, action) in world.actions().iter().filter(|(at, _)| *at >= premise.at) {
+            let Action::Produce { producer, topic, .. } = action else { continue };
+            let mut producers = premise.clients.iter().map(|it| it.who()).filter(|it| it.kind == NodeKind::Producer);
+            let has_writer = self.exchanges.iter().any(|it| matches!(it.role, Role::Writer(_)) && it.target == *topic);
+            let is_topic = premise.headline().iter().any(|it| it.partition.name.topic == *topic);
+
+            if let Some(sender) =
+                producers.find(|it| producer.map_or(!has_writer, |id| id == it.id)).filter(|_| is_topic)
+            {
+                self.add(Role::Writer(sender.id), topic, true);
             }
         }
     }

@@ -165,6 +165,7 @@ impl Take {
         }
         let mut plan = Plan::new(lesson, opening, &moment.progress);
         plan.cast.trace(&moment.world, plan.opening.since);
+        plan.cast.add_senders(&moment.world, &plan.opening.view);
         let outcome = Outcome::of(lesson, direction, &moment.progress);
         Self { step, begin, premise, ending: moment, plan, outcome }
     }
