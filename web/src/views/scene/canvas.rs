@@ -165,7 +165,11 @@ impl Canvas {
     /// Draws the wire between two parts, with the flights on it.
     pub(super) fn link(&mut self, cx: &Cx<'_>, ends: [&str; 2], wire: &Wire, line: Line) {
         let is_busy = self.carry(cx, ends, wire);
-        self.wire(wire, if is_busy { Line::Flowing } else { line });
+        let is_returning = is_busy && cx.flights.iter().all(|flight| flight.to != Place::Part(ends[1].into()));
+        self.wire(
+            &if is_returning { wire.reversed() } else { wire.clone() },
+            if is_busy { Line::Flowing } else { line },
+        );
     }
 
     /// Lets a step's flights between two parts travel along `wire`, in either direction. Returns whether there are any.

@@ -151,7 +151,7 @@ impl Directory<'_> {
             <>
                 <div class="dr-heading">
                     <Glyph name="disk" /><b title={view.path.clone()}>{ &view.path }</b>
-                    if view.holds_metadata { <span class={classes!("sc-rack", cx.lit("metadata-log"))} data-part="metadata-log">{ cx.pick("Metadata log", "Metadata") }</span> }
+                    if view.holds_metadata && fault != Some(DirectoryFault::Replace) { <span class={classes!("sc-rack", cx.lit("metadata-log"))} data-part="metadata-log">{ cx.pick("Metadata log", "Metadata") }</span> }
                     <small class={classes!("dr-state", is_failed.then_some("sc-warning"))}>{ &state }</small>
                 </div>
                 <ul>{ for items }if more > 0 { <li><small>{ format!("+{more} more") }</small></li> }</ul>

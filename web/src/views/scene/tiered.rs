@@ -213,7 +213,10 @@ fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteSt
             let (wire, word) = if is_read { (wire.reversed(), "Remote read") } else { (wire, "Upload") };
             canvas.wire(&wire, Line::Flowing);
             // Indexes are separate objects, which only light up the wire.
-            if operation.key.ends_with(".log") && cx.flying(Channel::External).next().is_none() {
+            if operation.key.ends_with(".log")
+                && (is_read || !cx.is_row)
+                && cx.flying(Channel::External).next().is_none()
+            {
                 let part = format!("operation:{} {offset} {}", operation.node, operation.since.0);
                 canvas.mark(cx, &part, Rect::around(wire.at(0.5), (104.0, 24.0)), "tr-operation", word.into());
             }

@@ -101,11 +101,11 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let mut logs = Vec::new();
     for view in &partitions {
         let card = rect(gutter, bottom, cx.width - 2.0 * gutter, row);
-        let (left, right, y) = (gutter * 0.3, cx.width - gutter * 0.3, card.center().1);
+        let (left, right, y) = (gutter * 0.3, cx.width - gutter * 0.3, card.center().1 + cx.pick(11.5, 0.0));
         let records = Wire::through(&[(left, producer.bottom()), (left, y), (card.x - 2.0, y)]);
         let markers = Wire::through(&[(right, coordinator.bottom()), (right, y), (card.right() + 2.0, y)]);
         partition::draw(cx, canvas, &subject, view, card, [&records, &markers]);
-        logs.push((&view.name, card.bottom() - 16.0));
+        logs.push((&view.name, card.bottom() - 12.0));
         bottom = card.bottom() + gap;
     }
     let consumers = || widgets::consumers_of(cx, &cx.subject.partition.topic).into_iter().chain(cx.view.consumers());

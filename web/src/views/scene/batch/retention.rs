@@ -68,5 +68,11 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, area: Re
     }
     let place = Rect::around((x(if is_restamped { 0.0 } else { behind_ms }), y), (82.0, 66.0));
     let chip = Chip { is_faded: is_deleted, tag: is_deleted.then_some("deleted"), ..chip };
-    canvas.mark(cx, "record", place, if is_deleted { "sc-deleted" } else { "" }, chip.inline(Shape::Tile));
+    canvas.mark(
+        cx,
+        &format!("record:{offset}"),
+        place,
+        if is_deleted { "sc-deleted" } else { "" },
+        chip.inline(Shape::Tile),
+    );
 }

@@ -146,7 +146,7 @@ impl Door<'_> {
                 <i class="gt-light"><Glyph name={glyph} {class} /></i>
                 if let Some([permission, principal, operation, resource]) = rule.map(security::acl_cells) {
                     <b>{ format!("{permission} {principal}") }</b><b>{ format!("{operation} {resource}") }</b>
-                } else if outcome == Outcome::Failed { <b>{ format!("No ACL for the {kind}") }</b> }
+                } else if outcome == Outcome::Failed { <b>{ "No matching ACL" }</b> }
             </div>
         };
         let place = rect(x - 14.0, y - 21.0, (self.lane.right() - x + 12.0).min(220.0), 42.0);

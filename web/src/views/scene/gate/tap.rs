@@ -87,7 +87,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView, vi
     let mut since_start =
         cx.events.iter().rev().take_while(|event| event.node != who.id || event.kind != EventKind::Started);
     if since_start.any(|event| is_rejection(event, who.name)) {
-        stops[1] = (client::Outcome::Failed, "Login rejected".into());
+        stops[1] = (client::Outcome::Failed, format!("{} failed", access.mechanism));
     }
     if stops[0].0 == client::Outcome::Passed {
         stops[0].1 = "Decrypts".into();
