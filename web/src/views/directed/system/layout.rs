@@ -18,7 +18,7 @@ const COLUMN_LINES: usize = 26;
 /// The space between two stations, and around those of an area.
 const SPACING_PX: f64 = 12.0;
 /// The width of a log apart from its records: its padding, the mark of earlier records, and the free slot.
-const LOG_FRAME_PX: (f64, f64) = (62.0, 16.0);
+const LOG_FRAME_PX: (f64, f64) = (76.0, 16.0);
 /// The width of the name that stands before a log in a wide column.
 const NAME_PX: f64 = 104.0;
 
