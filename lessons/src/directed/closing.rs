@@ -84,8 +84,8 @@ impl Take {
         let template = played(&lesson.steps[step], &lesson.quizzes).ok_or("the step has no question to play")?;
         let mut moment = self.ending.clone();
         let facts = &self.outcome.variables;
-        let asked = quiz::ask_with_variables(lesson, template, facts, &moment.progress.evidence, &moment.world, seed);
-        let (mut question, mut variables) = asked.map_err(|why| why.to_string())?;
+        let result = quiz::ask_with_variables(lesson, template, facts, &moment.progress.evidence, &moment.world, seed);
+        let (mut question, mut variables) = result.map_err(|why| why.to_string())?;
 
         variables.0.retain(|name, _| template.draw.iter().chain(&template.lets).any(|(own, _)| own == name));
         moment.progress.facts.0.extend(variables.0);

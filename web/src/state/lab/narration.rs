@@ -71,6 +71,10 @@ impl Lab {
         }
         // In an incident, a harm that no action or event has led to is for the learner to find.
         let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
+        if is_exercise && snapshot.course.iter().flat_map(|course| &course.goals).any(|goal| goal.broken) {
+            // Good news about a group, such as "No record was read twice", would seem to deny the failure.
+            narratives.iter_mut().for_each(|narrative| narrative.steps.retain(|step| step.tone != Tone::Good));
+        }
         let is_giveaway = |opening: &Step| is_exercise && opening.event.is_none() && opening.tone == Tone::Bad;
         narratives.retain(|narrative| narrative.steps.first().is_some_and(|opening| !is_giveaway(opening)));
 
