@@ -1,14 +1,15 @@
 //! Holds the written manual to a number of words, as `wc -w` counts them.
 //!
-//! Every Markdown file is a guide unless it is named here, so moving a page saves nothing. A template of the
-//! reference is written text too, and counts in place of the page that is generated from it.
+//! Every Markdown file is a guide unless it is named here, so moving a page saves nothing. The reference has no limit,
+//! because it must describe every format in full.
 
 use std::path::Path;
 
-const MAX_GUIDE_WORDS: usize = 32_000;
+const MAX_GUIDE_WORDS: usize = 25_000;
 
-/// The map of the code, its conventions, its history, and the examples of earlier releases.
-const NOT_GUIDES: [&str; 4] = ["ARCHITECTURE.md", "STYLE.md", "CHANGELOG.md", "native/tests/guides/released"];
+/// The map of the code, its conventions, its history, the examples of earlier releases, and the reference's text.
+const NOT_GUIDES: [&str; 5] =
+    ["ARCHITECTURE.md", "STYLE.md", "CHANGELOG.md", "native/tests/guides/released", "native/tests/reference/templates"];
 
 /// Each directory of generated pages, with text that its generator writes into every page.
 const GENERATED: [(&str, &str); 2] =
@@ -31,8 +32,7 @@ impl Count {
         let words = self.guides;
         (words > MAX_GUIDE_WORDS).then(|| {
             format!(
-                "the guides and the reference's templates have {words} words, and the limit is {MAX_GUIDE_WORDS}: \
-                 leave out a subject (see STYLE.md)"
+                "the guides have {words} words, and the limit is {MAX_GUIDE_WORDS}: leave out a subject (see STYLE.md)"
             )
         })
     }
@@ -56,15 +56,10 @@ mod tests {
             count.check().is_some()
         };
 
-        for file in [
-            "docs/use/a.md",
-            "docs/reference/a.md",
-            "web/a.md",
-            "lessons/README.md",
-            "native/tests/reference/templates/a.md",
-        ] {
+        for file in ["docs/use/a.md", "docs/reference/a.md", "web/a.md", "lessons/README.md"] {
             assert!(exceeds(file, "word"), "{file}");
         }
+        assert!(!exceeds("native/tests/reference/templates/a.md", "word"));
         for file in ["docs/reference/a.md", "lessons/course/isr/en.md", "CHANGELOG.md", "docs/a.rs"] {
             assert!(!exceeds(file, "This page is generated"), "{file}");
         }
