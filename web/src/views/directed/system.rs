@@ -21,7 +21,11 @@ use super::Cx;
 use crate::{
     base::hooks::use_size,
     views::{
-        motion::{Layer, Routing, system::gap_place, use_revision},
+        motion::{
+            Layer, Routing,
+            system::{Arrangement, gap_place},
+            use_revision,
+        },
         widgets::text::filled,
     },
 };
@@ -55,11 +59,11 @@ pub(crate) fn SystemView(props: &SystemProps) -> Html {
     let system = &props.system;
     let drawing = Drawing { props, layout: Layout::new(system, width, !props.extras.is_empty()) };
 
-    let is_upright = drawing.layout.is_upright;
-    let routing = Routing::System { system: system.clone(), is_upright };
+    let arrangement = drawing.layout.arrangement;
+    let routing = Routing::System { system: system.clone(), arrangement };
     let areas = system.stations.chunk_by(|a, b| a.area == b.area).map(|stations| drawing.area(stations));
     html! {
-        <div class={classes!("sy-system", if is_upright { "is-upright" } else { "is-level" })} style={drawing.layout.style()} ref={area}>
+        <div class={classes!("sy-system", if arrangement == Arrangement::Lines { "is-level" } else { "is-upright" })} style={drawing.layout.style()} ref={area}>
             <ul class="hide">{ for system.marks().into_iter().map(|mark| html! { <li>{ filled(&mark) }</li> }) }</ul>
             <div class="sy-line sy-actors">{ for system.actors.iter().map(|actor| drawing.actor(actor)) }</div>
             <div class="sy-gap" data-place={gap_place().to_string()} />

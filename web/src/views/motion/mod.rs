@@ -50,7 +50,7 @@ pub(crate) enum Routing {
     Scene(Vec<(Flight, Route)>),
     System {
         system: Rc<System>,
-        is_upright: bool,
+        arrangement: system::Arrangement,
     },
 }
 
@@ -85,7 +85,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
 
     let frame = lab.frame_since_snapshot().unwrap_or_else(|| props.frame.clone());
     let harness = match &props.routing {
-        Routing::System { system, is_upright } => Some(system::Harness::new(system, &places, &frame, *is_upright)),
+        Routing::System { system, arrangement } => Some(system::Harness::new(system, &places, &frame, *arrangement)),
         _ => None,
     };
     let sheet = match &props.routing {

@@ -32,6 +32,17 @@ pub(crate) fn gap_place() -> Place {
     Place::Part("system/gap".into())
 }
 
+/// The arrangement of a system's parts.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Arrangement {
+    /// Actors above stations.
+    Lines,
+    /// Stations beside actors. A log runs towards the wires, which meet it at its newest end.
+    Columns,
+    /// Columns in which a log runs downwards, for a narrow picture.
+    Lists,
+}
+
 /// One end of a wire.
 #[derive(Clone, Copy)]
 struct End {
@@ -44,34 +55,42 @@ struct End {
 pub(super) struct Harness<'a> {
     system: &'a System,
     places: &'a Places,
-    /// Whether the two lines of parts are columns. Boxes and points are then transposed while wires are laid.
-    is_upright: bool,
+    arrangement: Arrangement,
     routes: Vec<Option<Route>>,
 }
 
 impl<'a> Harness<'a> {
-    pub fn new(system: &'a System, places: &'a Places, frame: &Frame, is_upright: bool) -> Self {
-        let mut this = Self { system, places, is_upright, routes: Vec::new() };
+    pub fn new(system: &'a System, places: &'a Places, frame: &Frame, arrangement: Arrangement) -> Self {
+        let mut this = Self { system, places, arrangement, routes: Vec::new() };
         let ends: Vec<Option<[End; 2]>> = (0..system.wires.len()).map(|wire| this.ends(wire, frame)).collect();
         this.routes = (0..ends.len()).map(|wire| this.lay(wire, &ends)).collect();
         this
     }
 
+    /// Whether boxes and points are transposed while the wires are laid.
+    fn is_upright(&self) -> bool {
+        self.arrangement != Arrangement::Lines
+    }
+
     fn measure(&self, place: &Place) -> Option<Bounds> {
         let it = self.places.get(place)?;
-        Some(if self.is_upright {
+        Some(if self.is_upright() {
             Bounds { left: it.top, top: it.left, right: it.bottom, bottom: it.right, ..it }
         } else {
             it
         })
     }
 
-    /// Returns the box of a station's record. A record that it does not have yet has the free slot.
-    fn record(&self, index: usize, offset: Option<i64>) -> Option<Bounds> {
-        self.places.get(&record_place(index, offset)).or_else(|| self.places.get(&record_place(index, None)))
+    fn on_screen(&self, (x, y): Point) -> Point {
+        if self.is_upright() { (y, x) } else { (x, y) }
     }
 
-    /// In a line, a wire meets a log at the record that it carries or that its reader is at.
+    /// Returns the box of a station's record. A record that it does not have yet has the free slot.
+    fn record(&self, index: usize, offset: Option<i64>) -> Option<Bounds> {
+        self.measure(&record_place(index, offset)).or_else(|| self.measure(&record_place(index, None)))
+    }
+
+    /// A wire meets a log at the record that it carries or that its reader is at.
     fn ends(&self, index: usize, frame: &Frame) -> Option<[End; 2]> {
         let wire = &self.system.wires[index];
         let flights = frame.travelling().filter(|it| self.system.wire_of(it).is_some_and(|(own, _)| own == index));
@@ -79,7 +98,11 @@ impl<'a> Harness<'a> {
         let end = |name: &str, offset: Option<i64>| {
             let index = self.system.index_of(name)?;
             let part = self.measure(&part_place(index))?;
-            Some(End { index, part, aim: self.record(index, offset).filter(|_| !self.is_upright).unwrap_or(part) })
+            Some(End {
+                index,
+                part,
+                aim: self.record(index, offset).filter(|_| self.arrangement != Arrangement::Columns).unwrap_or(part),
+            })
         };
         Some([end(&wire.from, offset)?, end(&wire.to, None)?])
     }
@@ -96,7 +119,7 @@ impl<'a> Harness<'a> {
         let [from, to] = [from?, to?];
 
         let points = [from[0]].into_iter().chain(curve(from[1], to[1], gap.y())).chain([to[0]]);
-        Some(Route(points.map(|(x, y)| if self.is_upright { (y, x) } else { (x, y) }).collect()))
+        Some(Route(points.map(|point| self.on_screen(point)).collect()))
     }
 
     /// Returns the way of `flight`: its wire, and within a station the stretch to or from its slot.
@@ -104,15 +127,19 @@ impl<'a> Harness<'a> {
         let (index, is_reversed) = self.system.wire_of(flight)?;
         let wire = &self.system.wires[index];
         let mut route = self.routes[index].clone()?;
-        let slot = |name: &str, offset| self.record(self.system.index_of(name)?, offset).map(|it| (it.x(), it.y()));
+        let slot = |name: &str, offset| {
+            self.record(self.system.index_of(name)?, offset).map(|it| self.on_screen((it.x(), it.y())))
+        };
 
         // In a column, a stored record would have to pass over the newer ones.
-        if let Some(start) = slot(&wire.from, offset_of(flight)).filter(|_| !self.is_upright) {
+        if let Some(start) = slot(&wire.from, offset_of(flight)).filter(|_| self.arrangement != Arrangement::Columns) {
             route.0.insert(0, start);
         }
         if let Some(end) = slot(&wire.to, None).filter(|_| !is_reversed) {
             let edge = route.at(1.0);
-            route.0.extend(self.is_upright.then_some((edge.0, end.1)).into_iter().chain([end]));
+            route
+                .0
+                .extend((self.arrangement == Arrangement::Columns).then_some((edge.0, end.1)).into_iter().chain([end]));
         }
         Some(if is_reversed { route.reversed() } else { route })
     }

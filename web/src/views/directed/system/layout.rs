@@ -5,29 +5,31 @@ use lab_picture::{
     system::{Contents, Station, Stored, System},
 };
 
-use crate::views::directed::{NARROW_PX, geometry::text_width};
+use crate::views::{
+    directed::{NARROW_PX, geometry::text_width},
+    motion::system::Arrangement,
+};
 
 /// The least widths in a line of an actor and of a log. With less, the lines become columns.
-const LEAST_PX: (f64, f64) = (140.0, 190.0);
+const LEAST_PX: (f64, f64) = (140.0, 240.0);
 /// The same on the map, whose actors have buttons, and which has too little height for long columns.
 const LEAST_ON_MAP_PX: (f64, f64) = (165.0, 92.0);
 /// The width in a line of a table, and of a minor log.
 const SMALL_PX: f64 = 150.0;
-/// The number of lines of text that a column of actors has space for.
+/// The number of lines of text that a column has space for.
 const COLUMN_LINES: usize = 26;
 /// The space between two stations, and around those of an area.
 const SPACING_PX: f64 = 12.0;
 /// The width of a log apart from its records: its padding, the mark of earlier records, and the free slot.
-const LOG_FRAME_PX: (f64, f64) = (76.0, 16.0);
+const LOG_FRAME_PX: f64 = 76.0;
 /// The width of the name that stands before a log in a wide column.
 const NAME_PX: f64 = 104.0;
 
 pub(super) struct Layout {
-    pub is_upright: bool,
-    is_narrow: bool,
+    pub arrangement: Arrangement,
     log_px: f64,
     small_px: f64,
-    /// The number of lines over which a log's records may wrap.
+    /// The number of lines in a list of records.
     log_lines: usize,
     pub table_rows: usize,
 }
@@ -41,21 +43,20 @@ impl Layout {
         let small_px = SMALL_PX.min(free / stations.max(1) as f64);
         let level_log_px = (free - small_px * small as f64) / (stations - small).max(1) as f64;
 
-        let is_narrow = width < NARROW_PX;
         let (actor_px, least_log_px) = if is_on_map { LEAST_ON_MAP_PX } else { LEAST_PX };
-        let is_upright = is_narrow || level_log_px < least_log_px || width < actor_px * system.actors.len() as f64;
-        let log_px = match () {
-            () if is_narrow => 0.42 * width,
-            () if is_upright => 0.5 * width,
-            () => level_log_px,
+        let is_crowded = level_log_px < least_log_px || width < actor_px * system.actors.len() as f64;
+        let (arrangement, log_px) = match () {
+            () if width < NARROW_PX => (Arrangement::Lists, 0.39 * width),
+            () if is_crowded => (Arrangement::Columns, 0.5 * width),
+            () => (Arrangement::Lines, level_log_px),
         };
-        let log_lines =
-            if is_narrow { (7_usize.saturating_sub(2 * small) / (stations - small).max(1)).clamp(1, 3) } else { 1 };
+        let headings = 3 * (stations + small) + 2 * areas;
+        let log_lines = (COLUMN_LINES.saturating_sub(headings) / (stations - small).max(1)).clamp(2, 6);
 
         let tables: usize = system.actors.iter().map(|actor| actor.tables.len()).sum();
         let spare_lines = COLUMN_LINES.saturating_sub(3 * system.actors.len() + 2 * tables);
-        let table_rows = if is_upright { (spare_lines / tables.max(1)).clamp(2, 4) } else { 4 };
-        Self { is_upright, is_narrow, log_px, small_px, log_lines, table_rows }
+        let table_rows = if arrangement == Arrangement::Lines { 4 } else { (spare_lines / tables.max(1)).clamp(2, 4) };
+        Self { arrangement, log_px, small_px, log_lines, table_rows }
     }
 
     pub fn style(&self) -> String {
@@ -66,7 +67,7 @@ impl Layout {
     }
 
     pub fn tile_px(&self, tile: &Tile) -> f64 {
-        let (font_px, least) = if self.is_narrow { (13.0, 40.0) } else { (14.0, 54.0) };
+        let (font_px, least) = if self.arrangement == Arrangement::Lists { (13.0, 40.0) } else { (14.0, 54.0) };
         let key_px = text_width(tile.key.as_deref().unwrap_or_default(), 13.0).min(2.0 * least);
         let ems = tile.value.chars().map(|letter| match letter {
             'A'..='Z' | 'm' | 'w' => 0.8,
@@ -79,26 +80,21 @@ impl Layout {
     /// Returns the number of the oldest records of `station` that do not fit.
     pub fn folded(&self, station: &Station) -> usize {
         let Contents::Records(records, _) = &station.contents else { return 0 };
-        let line_px = match () {
-            () if self.is_narrow => self.log_px - LOG_FRAME_PX.1,
-            () if self.is_upright => self.log_px - LOG_FRAME_PX.0 - NAME_PX,
-            () if station.is_minor => self.small_px - LOG_FRAME_PX.0,
-            () => self.log_px - LOG_FRAME_PX.0,
-        };
-        let most_lines = if station.is_minor { 1 } else { self.log_lines };
-
-        let mut lines = 1;
-        let mut used = 0.0;
-        let fits = |record: &&Stored| {
-            let px = self.record_px(record) + 3.0;
-            if used > 0.0 && used + px > line_px {
-                lines += 1;
-                used = 0.0;
+        let log_px = match self.arrangement {
+            Arrangement::Lists => {
+                return records.len().saturating_sub(if station.is_minor { 2 } else { self.log_lines });
             }
-            used += px;
-            lines <= most_lines
+            Arrangement::Columns => self.log_px - NAME_PX,
+            Arrangement::Lines if station.is_minor => self.small_px,
+            Arrangement::Lines => self.log_px,
         };
-        records.len() - records.iter().rev().take_while(fits).count()
+
+        let mut used = LOG_FRAME_PX;
+        let fits = |record: &&Stored| {
+            used += self.record_px(record) + 3.0;
+            used <= log_px
+        };
+        records.len().saturating_sub(records.iter().rev().take_while(fits).count().max(1))
     }
 
     pub fn record_px(&self, record: &Stored) -> f64 {

@@ -65,6 +65,8 @@ impl Drawing<'_> {
             Some(work) => self.work(work),
             None => html! { if party.tone == Tone::Plain { <small>{ "Idle" }</small> } },
         };
+        // A connector's wires meet it before its first stage.
+        let entrance = (!actor.stages.is_empty()).then(|| record_place(self.index(name), None).to_string());
         let only_writes = actor.clients.len() == 1 && party.part.starts_with("producer");
         let weight = if only_writes { 2 } else { 3 + actor.tables.len() * 3 / 2 + 2 * actor.stages.len().min(2) };
         html! {
@@ -74,7 +76,7 @@ impl Drawing<'_> {
                     { title(party, &[]) }
                     <div class="sy-tables">{ for actor.tables.iter().map(table) }</div>
                     if !actor.stages.is_empty() { <ol class="sy-stages">{ for actor.stages.iter().map(stage) }</ol> }
-                    if !only_writes { <div class="sy-work">{ work }</div> }
+                    if !only_writes { <div class="sy-work" data-place={entrance}>{ work }</div> }
                 </div>
                 <>{ for extras }</>
                 { self.spot(name) }
