@@ -105,7 +105,11 @@ fn band(cx: &Cx<'_>, height: f64) -> Rect {
 
 fn remote_tier(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteStorageView, log: &ReplicaView) {
     let (tier, fault) = (log.tiered.as_deref(), tiered::fault_text(store.fault));
-    let stored = tier.map(segments::remote).unwrap_or_default();
+    // Each replica applies local retention by itself (KIP-405).
+    let brokers = cx.view.nodes.iter().filter(|node| super::directories::disk_fault(cx, node.id, None).is_none());
+    let replicas = brokers.filter_map(|node| cx.view.replica(node.id, &log.name)).filter(|it| it.log_end_offset > 0);
+    let local_start = replicas.map(tiered::local_start).min().unwrap_or(i64::MAX);
+    let stored = tier.map(|tier| segments::remote(tier, local_start)).unwrap_or_default();
     let band = band(cx, layout.remote.h);
     let (action, verb, glyph) = match store.fault {
         RemoteStorageFault::None => (RemoteStorageFault::Cut, "Cut off", "bolt"),

@@ -63,12 +63,13 @@ pub(super) fn local(log: &ReplicaView, tier: Option<&TieredView>) -> Vec<Segment
 }
 
 /// Returns the segments in the remote tier. Of several attempts to upload one, it returns the finished or else the last.
-pub(super) fn remote(tier: &TieredView) -> Vec<Segment> {
+/// `local_start` is the first offset that any broker has on its disk.
+pub(super) fn remote(tier: &TieredView, local_start: i64) -> Vec<Segment> {
     let mut segments: Vec<Segment> = Vec::new();
     for segment in &tier.segments {
         let state = match segment.state {
             RemoteSegmentState::CopyStarted => State::Uploading,
-            RemoteSegmentState::CopyFinished if segment.end_offset < tier.local_log_start_offset => State::OnlyRemote,
+            RemoteSegmentState::CopyFinished if segment.end_offset < local_start => State::OnlyRemote,
             RemoteSegmentState::CopyFinished => State::AlsoLocal,
             RemoteSegmentState::DeleteStarted => State::Deleting,
         };
