@@ -69,6 +69,8 @@ pub struct Direction {
     pub(crate) is_on_request: bool,
     /// For such a question, the index of the step whose picture and highlights it uses.
     pub lender: Option<usize>,
+    /// Whether its rows are that step's, and not its own `show_me`.
+    pub(crate) is_borrowed: bool,
 }
 
 /// A free step, in which each try is a new run of the lesson's scenario.

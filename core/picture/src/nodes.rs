@@ -129,6 +129,9 @@ impl Selection {
         if rack.is_some() && view.nodes.iter().all(|node| node.rack != rack) {
             return Err(format!("{item} names a rack that no node has; write a value of broker.rack"));
         }
+        if view.applications().any(|it| it.consumer.name == name) {
+            return Err(format!("{name} is an application; draw it with the row `system`"));
+        }
         if let Some(client) = view.clients.iter().map(|client| client.who()).find(|client| client.name == name) {
             self.clients.push((client.id, rack));
             return Ok(());

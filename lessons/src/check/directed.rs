@@ -58,8 +58,9 @@ impl Check<'_> {
 
     /// Checks the picture of a closing question. Borrowed rows are not the author's choice, so only the course fails.
     fn show_me(&mut self, before: &Take, step: usize) {
+        let is_own = directed::of(&self.lesson.steps[step]).is_some_and(|it| !it.is_borrowed);
         let problems = match before.then_question(self.lesson, step, self.lesson.seed) {
-            Ok(take) if self.rules == Rules::Course => take.plan.problems,
+            Ok(take) if is_own || self.rules == Rules::Course => take.plan.problems,
             Ok(_) => Vec::new(),
             Err(why) => vec![why],
         };

@@ -56,6 +56,7 @@ fn borrowed(picture: &Direction, question: &Direction) -> Direction {
         sampled: picture.sampled.clone(),
         pins: if question.pins.is_empty() { &picture.pins } else { &question.pins }.clone(),
         stamp: question.stamp.clone().or_else(|| picture.stamp.clone()),
+        is_borrowed: true,
         ..question.clone()
     }
 }

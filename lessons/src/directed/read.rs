@@ -171,7 +171,7 @@ impl Reader<'_> {
                 bad: self.optional(&row.bad, names),
             },
             "link" => RowKind::Traffic(self.traffic(row, names)?),
-            "plot" if row.values.is_some() || row.items.is_empty() => RowKind::Plot {
+            "plot" if row.values.is_some() || row.below.is_some() || row.items.is_empty() => RowKind::Plot {
                 value: self.required_expr(&row.kind, &row.values, "value", names)?,
                 below: self.optional(&row.below, names),
             },
@@ -277,6 +277,7 @@ impl Reader<'_> {
             right: self.right_option(step),
             is_on_request: step.subject.is_empty(),
             lender: None,
+            is_borrowed: false,
             play: (step.kind.get_ref() == "play").then(|| self.play(step, names)).flatten(),
         }
     }

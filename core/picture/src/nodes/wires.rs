@@ -62,7 +62,14 @@ fn channel(from: &Node, to: &Node, view: &ClusterView, headlines: &[Headline]) -
             partitions.any(|it| it.leader == from.id.0 && it.replicas.contains(&to.id)).then_some(Channel::Replicate)
         }
         (Contents::Producer(_), Contents::Broker(_)) => {
-            partitions.any(|it| it.leader == to.id.0).then_some(Channel::Write)
+            // Until its first send, a producer may choose any of the topics.
+            let producer = view.producers().find(|it| it.id == from.id)?;
+            let written =
+                producer.acked_offsets.iter().map(|(name, _)| name).chain(producer.batches.iter().map(|it| &it.name));
+            let topics = Vec::from_iter(written.map(|name| &name.topic));
+            partitions
+                .any(|it| it.leader == to.id.0 && (topics.is_empty() || topics.contains(&&it.name.topic)))
+                .then_some(Channel::Write)
         }
         (Contents::Broker(_), Contents::Consumer(_)) => {
             // The leader may have directed the consumer to a follower (KIP-392).

@@ -35,6 +35,14 @@ impl Reader<'_> {
 
         for item in &row.items {
             let Some(limited) = &item.limits else { continue };
+            if is_stream(item) {
+                self.report(
+                    self.lesson,
+                    limited,
+                    "a stream cannot also be a limit",
+                    "give the limit an item of its own",
+                );
+            }
             self.one_of(limited, &known)?;
             traffic.limits.push((self.rate(item, names)?, limited.get_ref().clone()));
         }
