@@ -158,15 +158,16 @@ impl Wiring<'_> {
         let followed = self.view.replica(broker, partition).map(|it| NodeId(it.leader));
         let followed = followed.filter(|id| id.0 >= 0 && self.is_up(broker));
         let leader = followed.or_else(|| replicas.clone().find(|it| it.is_leader)?.broker);
-        if let Some(leader) = leader.filter(|id| *id != broker && !log.is_leader) {
+        if let Some(leader) = leader.filter(|id| *id != broker) {
             let row = replicas.find(|it| it.broker == Some(leader)).map(|it| self.place(it.index));
             let from = row.unwrap_or_else(|| places::of(self.picture, self.view, leader));
             self.add(LinkKind::Fetch, from, self.place(log.index), [Some(leader), log.broker]);
         }
     }
 
+    /// In a controlled shutdown, a broker serves its partitions until it learns of their new leaders.
     fn is_up(&self, id: NodeId) -> bool {
-        places::state(self.view, id) == Some(ProcessState::Alive)
+        matches!(places::state(self.view, id), Some(ProcessState::Alive | ProcessState::Stopping))
     }
 
     /// Joins `log` to the rows of the consumers that fetch from it, which may prefer a follower (KIP-392).
