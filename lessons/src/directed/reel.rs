@@ -19,6 +19,7 @@ mod waits;
 use std::ops::Range;
 
 use lab_picture::{
+    activity::Content,
     frame::{Flight, Frame, Pace, Schedule, progress},
     place::Spot,
 };
@@ -116,6 +117,7 @@ impl Reel {
     /// Returns the frame at `screen`, from the cluster's `view` at that time and the `picture` that is drawn from it.
     pub fn frame(&self, screen: f64, picture: &Picture, view: &ClusterView) -> Frame {
         let mut frame = self.schedule.frame(screen);
+        frame.flights.retain(|(flight, _)| !has_lost_its_wire(flight, picture));
         if screen >= PREMISE_MS {
             frame.countdowns = waits::countdowns(&self.awaited, picture, view);
         }
@@ -167,4 +169,16 @@ impl Reel {
             }
         }
     }
+}
+
+/// Whether `flight` is a record's pulse that is still fading after its member has revoked the partition.
+fn has_lost_its_wire(flight: &Flight, picture: &Picture) -> bool {
+    let is_record = matches!(flight.transfer.content, Content::Records { .. });
+    is_record
+        && picture.rows.iter().any(|row| match (&row.body, flight.from.spot_in(&row.id), flight.to.spot_in(&row.id)) {
+            (Body::Group(group), Some(Spot::Item(partition)), Some(Spot::Item(member))) => {
+                !group.queues.iter().any(|queue| queue.name == *partition && queue.reader.part == *member)
+            }
+            _ => false,
+        })
 }

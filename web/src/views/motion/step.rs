@@ -206,11 +206,11 @@ impl<'a> Sheet<'a> {
 
     /// Returns the class that makes `flight` small enough to pass other parts at this point of its way.
     pub fn passage(&self, flight: &Flight, (x, y): Point) -> Option<&'static str> {
+        let joins_columns = [&flight.from, &flight.to].iter().all(|it| matches!(it, Place::Row(_, Spot::Column(_))));
         let holds = |place: &Place| {
             let Some(part) = self.part(place) else { return false };
             let is_level = part.top < y && y < part.bottom
-                || matches!(place, Place::Row(_, Spot::Column(_)))
-                    && self.places.get(place).is_some_and(|it| (it.x() - x).abs() < 1.0);
+                || joins_columns && self.places.get(place).is_some_and(|it| (it.x() - x).abs() < 1.0);
             matches!(place, Place::Row(..)) && is_level
         };
         match () {
