@@ -27,7 +27,7 @@ async () => {
   const measured = new Map();
   const course = (wire) => {
     const { a, d, e, f } = wire.getScreenCTM();
-    const key = [wire.getAttribute("d"), e, f].join();
+    const key = [wire.getAttribute("d"), a, d, e, f].join();
     if (!measured.has(key)) measured.set(key, points(wire, new DOMMatrix([a, 0, 0, d, e, f])));
     return measured.get(key);
   };
