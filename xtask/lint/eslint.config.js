@@ -8,4 +8,6 @@ module.exports = [
     languageOptions: { sourceType: 'commonjs', globals: globals.node },
     rules: { eqeqeq: ['error', 'smart'], 'no-var': 'error', 'prefer-const': 'error' },
   },
+  // These run in the page under test.
+  { files: ['native/tests/browser/**'], languageOptions: { globals: { ...globals.browser, steady: 'readonly' } } },
 ];

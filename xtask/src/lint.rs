@@ -20,7 +20,7 @@ use crate::{
 const STARTERS: &str = "lessons/challenges";
 const POSTGRES_EXAMPLE: &str = "examples/postgres-sink";
 /// The files and directories that are linted.
-const LINTED: [&str; 7] = [
+const LINTED: [&str; 9] = [
     STARTERS,
     POSTGRES_EXAMPLE,
     "xtask/peers/registry",
@@ -28,6 +28,8 @@ const LINTED: [&str; 7] = [
     "xtask/lint",
     "examples/node",
     "examples/python/test_faults.py",
+    "native/tests/browser/incident.js",
+    "native/tests/browser/wired.js",
 ];
 
 type Check = fn(&Shell) -> Result<()>;
