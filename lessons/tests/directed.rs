@@ -272,6 +272,8 @@ fn assert_plays(directory: &Path) {
     // The order of terms depends on today's course and glossary, and not on the format.
     let mut mistakes = directed::mistakes(&lesson);
     mistakes.retain(|mistake| !mistake.problem.contains("is used before it is introduced"));
+    // Only today's course must choose the offsets of rows that a question borrows. Other lessons show the first ones.
+    mistakes.retain(|mistake| !mistake.problem.starts_with("in Show me: the subject has the offsets"));
     assert!(mistakes.is_empty(), "{directory:?}: {mistakes:#?}");
 }
 
