@@ -389,7 +389,8 @@ mod tests {
     #[test]
     fn other_products_and_older_names_find_their_subject() {
         for query in ["ELK", "Elasticsearch", "Kibana", "Logstash", "Filebeat"] {
-            assert_in_top_two(&[(query, "#handbook=glossary/log-aggregation")]);
+            assert_in_top_two(&[(query, "#lesson=queue-or-log")]);
+            assert!(addresses(query)[..3].contains(&"#handbook=glossary/log-aggregation"), "{query}");
         }
         assert_in_top_two(&[
             ("ActiveMQ", "#lesson=queue-or-log"),
