@@ -1,4 +1,4 @@
-//! What a picture may take from a run's ending: nothing before a prediction, and no step's leftovers in "Show me".
+//! Tests that a prediction's picture does not depend on its outcome, and that "Show me" starts without earlier faults.
 
 use lab_core::view::ProcessState;
 use lab_lessons::{
