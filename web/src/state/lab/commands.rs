@@ -4,9 +4,8 @@ use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
 use lab_common::id::NodeId;
-use lab_lessons::{Lesson, StepKind, interview::InterviewOptions};
+use lab_lessons::{Lesson, StepKind};
 use lab_runtime::{machine::Time, view::Action};
-use wasm_bindgen_futures::spawn_local;
 
 use super::{
     Lab, State,
@@ -387,84 +386,6 @@ impl Lab {
             self.switch(branch);
             self.seek(at);
         }
-    }
-
-    // Interviews.
-
-    /// Downloads the questions for a practice interview in the background, and then starts the interview. `options` holds
-    /// the learner's options, including which course modules to ask about. If `has_clock` is true, the interview has a
-    /// countdown timer.
-    pub(crate) fn begin_interview(&self, options: InterviewOptions, has_clock: bool) {
-        let lab = self.clone();
-        spawn_local(async move {
-            match Interview::select(options, has_clock).await {
-                Some(interview) => lab.start_interview(interview),
-                None => lab.edit_interview(Interview::report_no_questions),
-            }
-        });
-    }
-
-    /// Starts an interview that asks only the open questions with these IDs.
-    pub(crate) fn begin_review(&self, ids: Vec<String>) {
-        self.start_interview(Interview::of_open_questions(ids));
-    }
-
-    /// Runs the lesson step beside a follow-up again.
-    pub(crate) fn repeat_interview_step(&self) {
-        self.change(State::open_interview_turn);
-    }
-
-    pub(super) fn start_interview(&self, interview: Interview) {
-        self.change(|state| {
-            state.interview = Some(interview);
-            state.open_interview_turn();
-        });
-    }
-
-    /// Applies `edit` to the current interview, if there is one, and saves it to storage.
-    fn edit_interview(&self, edit: impl FnOnce(&mut Interview)) {
-        self.change(|state| {
-            if let Some(interview) = &mut state.interview {
-                edit(interview);
-                interview.save();
-            }
-        });
-    }
-
-    pub fn set_confidence(&self, sure: bool) {
-        self.edit_interview(|interview| interview.set_confidence(sure));
-    }
-
-    pub(crate) fn reveal_model_answer(&self, given: String) {
-        self.edit_interview(|interview| interview.reveal_model_answer(given));
-    }
-
-    pub(crate) fn toggle_key_point(&self, index: usize) {
-        self.edit_interview(|interview| interview.toggle_key_point(index));
-    }
-
-    pub(crate) fn toggle_interview_clock(&self) {
-        self.edit_interview(Interview::toggle_clock);
-    }
-
-    pub(crate) fn show_interview_setup(&self, is_shown: bool) {
-        self.edit_interview(|interview| interview.show_setup(is_shown));
-    }
-
-    pub(crate) fn next_question(&self, wants_follow_up: bool) {
-        self.change(|state| {
-            let Some(interview) = &mut state.interview else { return };
-            interview.advance(state.course.as_ref(), wants_follow_up);
-            state.open_interview_turn();
-        });
-    }
-
-    pub(crate) fn end_interview(&self) {
-        self.change(|state| {
-            let Some(interview) = &mut state.interview else { return };
-            interview.end();
-            state.open_interview_turn();
-        });
     }
 
     // Hidden faults.

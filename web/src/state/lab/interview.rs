@@ -1,5 +1,7 @@
 //! Running an interview. A computed question opens its lesson's cluster; an open question is scored by the learner.
 
+mod commands;
+
 use std::rc::Rc;
 
 use lab_common::id::TopicPartition;

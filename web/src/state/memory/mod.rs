@@ -2,6 +2,7 @@
 //! imports it, `read` parses it, `merged` moves it to merged lessons, `recall` schedules reviews, and `status` derives
 //! each lesson's state.
 
+mod answer;
 mod attempt;
 mod file;
 mod merged;
@@ -18,6 +19,7 @@ use lab_picture::Order;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
+pub(crate) use answer::Answer;
 pub(crate) use attempt::{Clock, InterviewAttempt, Outcome};
 pub(crate) use status::Status;
 
@@ -104,24 +106,6 @@ impl LessonProgress {
         let is_only_solved = passed && !self.gives_credit() && !other.gives_credit();
         Self { step: self.step.max(other.step), passed, is_only_solved }
     }
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Answer {
-    /// The time at which the learner answered the quiz question, in Unix milliseconds.
-    pub at_ms: f64,
-    pub lesson: String,
-    pub quiz: String,
-    pub concept: String,
-    pub level: String,
-    /// Whether this answer was to a follow-up question in a practice interview. A follow-up repeats the previous
-    /// question with one cluster setting changed.
-    pub follow: bool,
-    pub right: bool,
-    pub sure: bool,
-    /// The key points that the learner did not tick, if this was an open question.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub missed: Vec<String>,
 }
 
 /// The learner's saved position in a lesson, from which the lesson resumes on the next visit.
