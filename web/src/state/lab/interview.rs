@@ -333,7 +333,7 @@ impl Interview {
         };
         let Item { lesson, quiz, concept, level, says, .. } = item.clone();
         let (at_ms, follow, sure) = (js_sys::Date::now(), says.is_some(), self.sure.unwrap_or_default());
-        let answer = Answer { at_ms, lesson, quiz, concept, level, follow, right, sure, missed: Vec::new() };
+        let answer = Answer { at_ms, lesson, quiz, concept, level, follow, right, sure, ..Answer::default() };
         Memory::answered(answer.clone());
         self.attempt.answers.push(answer);
         self.attempt.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
@@ -362,6 +362,7 @@ impl Interview {
             right: outcome.is_complete(),
             sure: outcome.is_complete(),
             missed: outcome.missed().map(String::from).collect(),
+            ..Answer::default()
         });
     }
 }

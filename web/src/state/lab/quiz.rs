@@ -148,7 +148,7 @@ impl Quiz {
             follow: false,
             right,
             sure: right,
-            missed: Vec::new(),
+            ..Answer::default()
         });
     }
 

@@ -79,7 +79,7 @@ mod tests {
     fn answer(at_ms: f64) -> Answer {
         let text = |text: &str| text.to_owned();
         let (lesson, quiz, concept, level) = (text("keys"), text("dave"), text("keys"), text("B"));
-        Answer { at_ms, lesson, quiz, concept, level, follow: false, right: true, sure: false, missed: Vec::new() }
+        Answer { at_ms, lesson, quiz, concept, level, follow: false, right: true, sure: false, ..Answer::default() }
     }
 
     fn memory(lesson: &str, taken: LessonProgress, at_ms: f64) -> Memory {

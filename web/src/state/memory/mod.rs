@@ -8,6 +8,7 @@ mod file;
 mod merged;
 mod read;
 mod recall;
+pub(crate) mod released;
 pub mod run;
 mod status;
 
@@ -19,7 +20,7 @@ use lab_picture::Order;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
-pub(crate) use answer::Answer;
+pub(crate) use answer::{Answer, HIDDEN_FAULT, Origin, Scoring};
 pub(crate) use attempt::{Clock, InterviewAttempt, Outcome};
 pub(crate) use status::Status;
 
@@ -32,8 +33,8 @@ const KEY: &str = "kafka-lab.learner";
 /// The name of the DOM event that signals a change to the learner's stored progress. Browsers do not send it to the tab
 /// that made the change, so the page dispatches the event manually after importing a progress file.
 pub const CHANGED: &str = "storage";
-/// The maximum number of stored answers to interview questions. The oldest are evicted.
-const MAX_STORED_ANSWERS: usize = 400;
+/// The maximum number of stored answers. It leaves space for the latest answer to every question.
+const MAX_STORED_ANSWERS: usize = 1200;
 /// The maximum number of lessons for which the page saves where the learner left off. Each saved position includes the
 /// simulation's scenario, seed and actions. Beyond this limit, the least recently saved position is dropped.
 const MAX_STORED_PLACES: usize = 12;
@@ -42,7 +43,7 @@ const MAX_STORED_PLACES: usize = 12;
 pub struct Memory {
     /// Progress by lesson name.
     pub lessons: SortedMap<String, LessonProgress>,
-    /// The learner's answers to practice interview questions, oldest first. Reviews are scheduled from them.
+    /// The learner's answers to questions of every kind, oldest first. Reviews are scheduled from them.
     pub answers: Vec<Answer>,
     /// The saved position of each lesson, by lesson name.
     pub places: SortedMap<String, SavedPosition>,
@@ -227,7 +228,11 @@ impl Memory {
         self.tested_out.extend(other.tested_out);
         self.challenges.extend(other.challenges);
         self.path = self.path.take().or(other.path);
-        let new: Vec<Answer> = other.answers.into_iter().filter(|answer| !self.answers.contains(answer)).collect();
+        // Either side may have dropped an answer's details.
+        let is_known = |answer: &Answer| {
+            self.answers.iter().any(|it| it.at_ms.total_cmp(&answer.at_ms).is_eq() && it.has_same_question(answer))
+        };
+        let new: Vec<Answer> = other.answers.into_iter().filter(|answer| !is_known(answer)).collect();
         self.answers.extend(new);
         self.answers.order_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
         for (lesson, left) in other.places {
@@ -240,8 +245,7 @@ impl Memory {
     }
 
     fn evict_oldest(&mut self) {
-        let surplus = self.answers.len().saturating_sub(MAX_STORED_ANSWERS);
-        self.answers.drain(..surplus);
+        self.limit_answers();
         while self.places.len() > MAX_STORED_PLACES {
             let oldest = self.places.iter().min_by(|(_, a), (_, b)| a.at_ms.total_cmp(&b.at_ms));
             let Some(lesson) = oldest.map(|(lesson, _)| lesson.clone()) else { break };
@@ -249,8 +253,7 @@ impl Memory {
         }
     }
 
-    /// Returns a one-line summary of the learner's progress, such as `3 lessons done, 1 started, 8 answers in
-    /// interviews`.
+    /// Returns a one-line summary of the learner's progress, such as `3 lessons done, 1 started, 8 answers`.
     pub fn summary(&self) -> String {
         let passed = self.lessons.values().filter(|taken| taken.passed).count();
         let count = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
@@ -259,7 +262,7 @@ impl Memory {
             solved => format!(", {} solved", count(solved, "challenge")),
         };
         format!(
-            "{} done, {} started, {} in interviews{solved}",
+            "{} done, {} started, {}{solved}",
             count(passed, "lesson"),
             self.lessons.len() - passed,
             count(self.answers.len(), "answer")

@@ -3,7 +3,7 @@
 use lab_common::sorted::{SortedMap, SortedSet};
 use serde::de::DeserializeOwned;
 
-use super::{Answer, InterviewAttempt, LessonProgress, Memory, SavedPosition, Unreadable};
+use super::{Answer, InterviewAttempt, LessonProgress, Memory, SavedPosition, Unreadable, released};
 use crate::base::lenient::{Object, Raw, parse, salvage};
 
 /// The latest timestamp accepted in stored progress: the start of the year 2200, in Unix milliseconds. Scheduling a
@@ -57,6 +57,7 @@ impl Memory {
             left.lesson.clone_from(lesson);
         }
         memory.move_to_merged_lessons();
+        memory.answers.iter_mut().for_each(released::complete);
         (memory, reader.unreadable)
     }
 }

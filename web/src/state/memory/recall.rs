@@ -56,7 +56,7 @@ mod tests {
     fn answer(concept: &str, at_ms: f64, right: bool, sure: bool) -> Answer {
         let text = |text: &str| text.to_owned();
         let (lesson, quiz, concept, level) = (text("keys"), text("dave"), text(concept), text("B"));
-        Answer { at_ms, lesson, quiz, concept, level, follow: false, right, sure, missed: Vec::new() }
+        Answer { at_ms, lesson, quiz, concept, level, follow: false, right, sure, ..Answer::default() }
     }
 
     #[test]
