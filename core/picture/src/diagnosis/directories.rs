@@ -20,12 +20,13 @@ pub fn moving(view: &ClusterView) -> Option<Health> {
     brokers(view).filter(|(node, _)| runs(node)).find_map(|(node, broker)| {
         let (replica, future) = broker.replicas.iter().find_map(|it| Some((it, it.future.as_ref()?)))?;
         let cause = format!("its future replica in {} is catching up", path(broker, future.directory));
-        Some(Health::new(
+        let health = Health::new(
             Problem::DirectoryMove,
             Level::Healthy,
             format!("Moving {} on broker {}", replica.name, node.id),
             cause,
-        ))
+        );
+        Some(Health { partition: Some(replica.name.clone()), ..health })
     })
 }
 

@@ -1,9 +1,9 @@
-//! The harm to the application, in the status line of a cluster that has no other problem.
+//! The harm to the application, as a problem of the cluster.
 
 use lab_common::text::count;
-use lab_runtime::view::ClusterView;
+use lab_runtime::{trace::EventKind, view::ClusterView};
 
-use super::{Health, Level, Problem};
+use super::{Election, Evidence, Health, Level, Problem};
 use crate::narrative::{Harm, HarmKind, Narrative};
 
 /// How long harm keeps a cluster from being called healthy.
@@ -11,10 +11,36 @@ const RECENT_MS: u64 = 20_000;
 
 /// Reports harm that has just occurred, or that a repair has just revealed by truncating a log.
 pub(super) fn recent(view: &ClusterView, totals: &[Harm], narratives: &[Narrative]) -> Option<Health> {
-    let reported = narratives.iter().flat_map(|it| &it.harms).chain(totals);
-    let is_recent = |kind| reported.clone().any(|it| it.kind == kind && view.at.ms_since(it.at) < RECENT_MS);
-    let harm = totals.iter().find(|it| it.kind == HarmKind::Blocked || is_recent(it.kind))?;
+    totals.iter().find(|it| it.kind == HarmKind::Blocked || is_recent(view, it, narratives)).map(problem)
+}
 
+pub(super) fn is_recent(view: &ClusterView, total: &Harm, narratives: &[Narrative]) -> bool {
+    let mut reported = narratives.iter().flat_map(|it| &it.harms).chain([total]);
+    reported.any(|it| it.kind == total.kind && view.at.ms_since(it.at) < RECENT_MS)
+}
+
+/// Whether the application will never receive the records.
+pub(super) fn is_lasting(harm: &Harm) -> bool {
+    matches!(harm.kind, HarmKind::Lost | HarmKind::Skipped)
+}
+
+/// Returns the election behind the latest loss among `totals`.
+pub(super) fn losing_election(totals: &[Harm], evidence: Evidence<'_>) -> Option<Election> {
+    let loss = totals.iter().find(|it| it.kind == HarmKind::Lost)?;
+    let (epoch, [previous, elected]) = evidence.narratives.losing_epoch(loss.at)?;
+
+    let basis = evidence.events.iter().rev().find_map(|event| match &event.kind {
+        EventKind::PartitionChanged { partition, leader_epoch, elected: Some(elected), .. }
+            if Some(partition) == loss.partition.as_ref() && *leader_epoch == epoch =>
+        {
+            Some(elected.claim)
+        }
+        _ => None,
+    });
+    Some(Election { previous, elected, basis })
+}
+
+pub(super) fn problem(harm: &Harm) -> Health {
     let (level, cause) = match harm.kind {
         HarmKind::Lost => (Level::Degraded, "its replicas are in sync again"),
         HarmKind::Skipped => (Level::Degraded, "the log start offset passed a consumer's position"),
@@ -26,12 +52,13 @@ pub(super) fn recent(view: &ClusterView, totals: &[Harm], narratives: &[Narrativ
         HarmKind::Lost => format!("The cluster lost {}", count(harm.records, "acknowledged record")),
         _ => summary(harm),
     };
-    Some(Health { partition: harm.partition.clone(), ..Health::new(Problem::Harm(harm.kind), level, symptom, cause) })
+    let health = Health::new(Problem::Harm(harm.kind), level, symptom, cause);
+    Health { partition: harm.partition.clone(), records: Some(harm.records), ..health }
 }
 
 /// Adds to a healthy status the records that the application will never receive.
 pub(super) fn with_earlier(mut health: Health, totals: &[Harm]) -> Health {
-    for harm in totals.iter().filter(|it| matches!(it.kind, HarmKind::Lost | HarmKind::Skipped)) {
+    for harm in totals.iter().filter(|it| is_lasting(it)) {
         health.cause += &format!(". {} earlier", summary(harm));
     }
     health

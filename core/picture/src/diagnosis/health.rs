@@ -1,7 +1,7 @@
 //! The cluster's health in one line: its most serious problem, and the cause.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_runtime::view::PartitionView;
+use lab_runtime::{trace::ElectionBasis, view::PartitionView};
 
 use super::Problem;
 
@@ -32,10 +32,25 @@ pub struct Health {
     pub group: Option<String>,
     /// The node, client or external system whose state causes the problem.
     pub culprit: Option<NodeId>,
+    /// The other end of the culprit's faulty link.
+    pub peer: Option<NodeId>,
+    /// The number of records that a harm affected.
+    pub records: Option<u64>,
+    /// The election that lost acknowledged records.
+    pub election: Option<Election>,
+}
+
+/// A change of a partition's leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Election {
+    pub previous: NodeId,
+    pub elected: NodeId,
+    /// `None` if the controller's event was not observed.
+    pub basis: Option<ElectionBasis>,
 }
 
 impl Health {
-    pub(super) fn new(problem: Problem, level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
+    pub fn new(problem: Problem, level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
         Self {
             problem,
             level,
@@ -45,6 +60,9 @@ impl Health {
             partition: None,
             group: None,
             culprit: None,
+            peer: None,
+            records: None,
+            election: None,
         }
     }
 

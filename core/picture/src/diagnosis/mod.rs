@@ -21,12 +21,12 @@ use lab_runtime::view::ClusterView;
 
 pub use self::{
     evidence::Evidence,
-    health::{Health, Level},
+    health::{Election, Health, Level},
     problem::Problem,
 };
 use crate::{
     cluster::{headlines, is_internal},
-    narrative::{Harm, Narrative},
+    narrative::{Harm, HarmKind, Narrative},
 };
 
 /// The state of a cluster and its clients at one instant, for the status line, the narration and "Why?".
@@ -37,6 +37,7 @@ pub struct Diagnosis {
     pub narratives: Vec<Narrative>,
     /// The total of each kind of harm since [`Evidence::since`].
     pub harms: Vec<Harm>,
+    losing_election: Option<Election>,
 }
 
 impl Diagnosis {
@@ -51,7 +52,7 @@ impl Diagnosis {
         if health.level == Level::Healthy {
             health = harms::recent(view, &harms, &narratives).unwrap_or_else(|| harms::with_earlier(health, &harms));
         }
-        Self { health, narratives, harms }
+        Self { losing_election: harms::losing_election(&harms, evidence), health, narratives, harms }
     }
 
     /// Diagnoses a lesson's cluster, where a loss may be what the learner must work out. The narratives keep their text.
@@ -60,7 +61,34 @@ impl Diagnosis {
         for narrative in &mut narratives {
             narrative.harms.clear();
         }
-        Self { health: health(view, evidence, focus), narratives, harms: Vec::new() }
+        Self { health: health(view, evidence, focus), narratives, harms: Vec::new(), losing_election: None }
+    }
+
+    /// Returns all that calls for an explanation, the most pressing first: recent harm, the problem of the status line,
+    /// and earlier harm that lasts. The culprit of a harm is the client that it concerns.
+    pub fn concerns(&self, view: &ClusterView) -> Vec<Health> {
+        let mut concerns = Vec::new();
+        let mut earlier = Vec::new();
+        for harm in &self.harms {
+            let election = self.losing_election.filter(|_| harm.kind == HarmKind::Lost);
+            let health = Health { culprit: harm.client, election, ..harms::problem(harm) };
+            let is_pressing = match harm.kind {
+                // Any other problem is the reason why writes are blocked.
+                HarmKind::Blocked => self.health.problem == health.problem,
+                _ => harms::is_recent(view, harm, &self.narratives),
+            };
+            if is_pressing {
+                concerns.push(health);
+            } else if harms::is_lasting(harm) {
+                earlier.push(health);
+            }
+        }
+
+        if !matches!(self.health.problem, Problem::None | Problem::Harm(_)) {
+            concerns.push(self.health.clone());
+        }
+        concerns.append(&mut earlier);
+        concerns
     }
 }
 

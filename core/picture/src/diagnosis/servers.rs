@@ -258,7 +258,7 @@ impl Cluster<'_> {
                 format!("{} ms extra between {a} and {b}", link.extra_ms),
             ),
         };
-        Some(health.caused_by(link.a))
+        Some(Health { peer: Some(link.b), ..health.caused_by(link.a) })
     }
 
     fn under_replicated(&self) -> Option<Health> {

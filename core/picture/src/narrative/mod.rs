@@ -146,6 +146,14 @@ impl Narratives {
         lost.into_iter().chain(self.harms.totals(None, period)).chain(blocked).collect()
     }
 
+    /// Returns the latest leader epoch that had lost records by `now`, with the previous leader and its own.
+    pub(crate) fn losing_epoch(&self, now: Time) -> Option<(i32, [NodeId; 2])> {
+        let loss = self.ledger.losses.iter().rfind(|it| it.at <= now && it.records > 0)?;
+        let mut epochs = self.ledger.epochs(&loss.partition, now);
+        let elected = epochs.rfind(|it| it.number == loss.epoch)?.leader;
+        Some((loss.epoch, [epochs.next_back()?.leader, elected]))
+    }
+
     /// Links a join directly to its request, because the write to `__consumer_offsets` between them is not kept.
     fn linked(&self, event: &Event) -> Event {
         let is_join = matches!(event.kind, EventKind::MemberJoined { .. } | EventKind::StaticMemberReturned { .. });
