@@ -27,6 +27,7 @@ fn main() {
     let catalog = Catalog::read(&root);
     let code = [
         folders(&root, if with_files { &catalog.lessons } else { &[] }),
+        bank(&root.join("cluster-quiz"), with_files),
         exercises(&root, &course, with_files),
         files("HANDBOOK", &root.join("handbook")),
         files("ERRORS", &root.join("errors")),
@@ -57,6 +58,20 @@ fn folders(root: &Path, lessons: &[Lesson]) -> String {
         rows += &format!("LessonFiles {{ name: {name:?}, lesson: {lesson}, words: {words}, quiz: {quiz} }},\n");
     }
     format!("/// Every lesson that is compiled in.\npub const FOLDERS: &[LessonFiles] = &[\n{rows}];\n")
+}
+
+/// Returns Rust code that defines the constant `BANK`: the cluster quiz, which is loaded like a lesson but is not part
+/// of the course. The list is empty unless `with_files` is set.
+fn bank(directory: &Path, with_files: bool) -> String {
+    let mut row = String::new();
+    if with_files {
+        println!("cargo:rerun-if-changed={}", directory.display());
+        let [lesson, words, quiz] =
+            files::read_parts(directory).unwrap_or_else(|error| panic!("{}: {error}", directory.display()));
+        row =
+            format!("LessonFiles {{ name: cluster_quiz::NAME, lesson: {lesson:?}, words: {words:?}, quiz: {quiz:?} }}");
+    }
+    format!("const BANK: &[LessonFiles] = &[{row}];\n")
 }
 
 /// Returns Rust code that defines the constant `MODULES`: (name, prerequisites, lessons) for each module.

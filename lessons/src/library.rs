@@ -42,17 +42,6 @@ pub struct Entry {
 
 include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
-/// The bank of [`cluster_quiz`], if it is compiled in. It is loaded like a lesson, but is not part of the course.
-const BANK: &[LessonFiles] = &[
-    #[cfg(feature = "folders")]
-    LessonFiles {
-        name: cluster_quiz::NAME,
-        lesson: include_str!("../cluster-quiz/lesson.toml"),
-        words: include_str!("../cluster-quiz/en.md"),
-        quiz: include_str!("../cluster-quiz/quiz.toml"),
-    },
-];
-
 impl Entry {
     /// Returns this lesson's search keywords: the concepts in its quiz, and the Kafka settings and errors that it
     /// mentions. A module's final troubleshooting challenge has none, because they would reveal its solution.
@@ -93,7 +82,7 @@ impl LessonFiles {
 
     /// Creates the files of the lesson `name` from `texts`: the contents of `lesson.toml`, `en.md` and `quiz.toml`, in
     /// that order. The strings are leaked to make them `'static`, which is acceptable because there are few lessons.
-    fn of(name: String, texts: [String; 3]) -> Self {
+    pub(crate) fn of(name: String, texts: [String; 3]) -> Self {
         let [lesson, words, quiz] = texts.map(|text| -> &'static str { text.leak() });
         Self { name: name.leak(), lesson, words, quiz }
     }

@@ -32,6 +32,25 @@ pub fn read_text(path: &Path) -> io::Result<String> {
     Ok(fs::read_to_string(path)?.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n"))
 }
 
+/// Reads `lesson.toml`, `en.md` and `quiz.toml` of a lesson in several parts. Each text is that of the file in
+/// `directory`, followed by those in its subdirectories, in order of their names.
+pub fn read_parts(directory: &Path) -> io::Result<[String; 3]> {
+    let mut parts = vec![directory.to_owned()];
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        if entry.path().is_dir() && !entry.file_name().to_string_lossy().starts_with('.') {
+            parts.push(entry.path());
+        }
+    }
+    parts.sort();
+
+    let read = |file: &str| -> io::Result<String> {
+        let paths = parts.iter().map(|part| part.join(file)).filter(|path| path.is_file());
+        Ok(paths.map(|path| read_text(&path)).collect::<io::Result<Vec<_>>>()?.join("\n"))
+    };
+    Ok([read("lesson.toml")?, read("en.md")?, read("quiz.toml")?])
+}
+
 pub fn read(path: &Path) -> Table {
     toml::from_str(&read_text(path).unwrap_or_default()).unwrap_or_default()
 }

@@ -14,8 +14,8 @@ use crate::tools::print_status;
 pub(super) fn write(folder: &Path) -> Result<String> {
     let root = crate::root().join("lessons");
     let catalog = Catalog::read(&root);
-    let mut lessons = vec![("cluster".to_owned(), root.join("cluster-quiz"))];
-    lessons.extend(catalog.lessons.iter().map(|it| (it.name.clone(), root.join("course").join(&it.name))));
+    let lessons =
+        Vec::from_iter(catalog.lessons.iter().map(|it| (it.name.clone(), root.join("course").join(&it.name))));
 
     for entry in std::fs::read_dir(root.join("course"))? {
         let path = entry?.path();
@@ -24,9 +24,17 @@ pub(super) fn write(folder: &Path) -> Result<String> {
         }
     }
 
-    let mut names = serde_json::Map::new();
+    let [lesson, words, quiz] =
+        lab_catalog::files::read_parts(&root.join("cluster-quiz")).context("cannot read the cluster quiz")?;
+    let mut contents = vec![("cluster".to_owned(), json!({ "lesson": lesson, "words": words, "quiz": quiz }))];
     for (lesson, path) in lessons {
-        let content = read_lesson(&path).with_context(|| format!("cannot read the lesson {lesson}"))?.to_string();
+        let content = read_lesson(&path).with_context(|| format!("cannot read the lesson {lesson}"))?;
+        contents.push((lesson, content));
+    }
+
+    let mut names = serde_json::Map::new();
+    for (lesson, content) in contents {
+        let content = content.to_string();
         let name = hashed_name(Path::new(&format!("lesson-{lesson}.json")), content.as_bytes())?;
         std::fs::write(folder.join(&name), content)?;
         names.insert(lesson, name.into());
