@@ -1,35 +1,36 @@
 //! Questions about any cluster at any moment, from the bank of templates in `lessons/cluster-quiz`.
 //!
+//! The cluster's diagnosis selects a chain of questions: why it happened, what follows, and the repair with its price.
+//! General kinds of question come after it.
+//!
 //! Each template derives its `outcome` from the cluster's state, by the rule that its explanation teaches. Forks confirm
 //! a prediction about a simulated cluster, and a [`Trial`] decides one about a real cluster.
 
 mod case;
 pub(crate) mod chain;
+mod fault;
+mod history;
+mod selection;
 pub(crate) mod subject;
 mod trial;
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{collections::BTreeMap, path::Path};
 
-use fastrand::Rng;
 use lab_common::id::TopicPartition;
-use lab_picture::Order as _;
+use lab_picture::diagnosis::Diagnosis;
 use lab_runtime::view::ClusterView;
-use lab_sim::{goal::Evidence, sim::World};
+use lab_sim::sim::World;
 
-use self::case::Case;
 pub use self::{
     chain::pose_item,
+    history::{History, Step},
+    selection::next_question,
     trial::{Status, Trial},
 };
-use crate::{Lesson, Template, model::bank::Usage, quiz::Question};
+use crate::{Diagnostic, Lesson, LessonFiles, quiz::Question};
 
 /// The name under which the library loads the bank.
 pub const NAME: &str = "cluster";
-
-/// The work that all forks for one question may take, in the units of [`crate::fork::run_bounded`].
-const MAX_WORK: usize = 32_000;
-/// The number of questions for which a kind is avoided after it was used.
-const RECENT_KINDS: usize = 16;
 
 #[derive(Clone, Copy)]
 pub enum Cluster<'a> {
@@ -41,6 +42,18 @@ pub enum Cluster<'a> {
 }
 
 /// The preferences by which a question is selected.
+#[derive(Clone, Debug, Default)]
+pub struct Preferences {
+    pub seed: u64,
+    /// The urgency of each concept that is due for review.
+    pub due: BTreeMap<String, u32>,
+    /// Without the cluster's diagnosis, only general kinds of question are asked.
+    pub diagnosis: Option<Diagnosis>,
+    /// The only kind to ask. With the same cluster and seed, it gives the same question as when it was selected freely.
+    pub kind: Option<String>,
+}
+
+/// The preferences of [`pose`].
 #[derive(Clone, Debug, Default)]
 pub struct Wishes {
     pub seed: u64,
@@ -70,44 +83,31 @@ pub enum Target {
 
 /// Selects a question about `cluster`, which is not changed.
 pub fn pose(bank: &Lesson, cluster: Cluster<'_>, wishes: &Wishes) -> Result<Posed, String> {
-    let mut rng = Rng::with_seed(wishes.seed);
-    let before = match cluster {
-        Cluster::Simulated(world) => Evidence::begin(&world.view()),
-        Cluster::Real(view) | Cluster::Attached(view) => Evidence::begin(view),
-    };
-    let subjects = subject::most_at_risk(bank, cluster, &before, &mut rng)?;
+    let mut bank = bank.clone();
+    bank.quizzes.retain(|template| !wishes.recent.contains(&template.name));
 
-    let mut kinds = Vec::new();
-    for kind @ (_, usage) in bank.kinds() {
-        let is_urgent = usage.urgent.as_ref().is_some_and(|urgent| subjects[0].variables.holds(urgent, &before));
-        kinds.push((rank(kind, is_urgent, wishes, &mut rng), kind));
-    }
-    kinds.order_by_key(|(rank, _)| *rank);
-
-    let mut work = MAX_WORK;
-    let mut error = bank.words.heading("no-question").to_owned();
-    for (_, kind) in kinds {
-        let case = Case::select(bank, kind, &subjects, None, &before, &mut rng);
-        match case.and_then(|case| case.map(|it| it.pose(cluster, &before, &mut work, &mut rng)).transpose()) {
-            Ok(Some(posed)) => return Ok(posed),
-            Ok(None) => {}
-            Err(why) => error = format!("{}: {why}", kind.0.name),
-        }
-    }
-    Err(error)
+    let preferences = Preferences { seed: wishes.seed, due: wishes.due.clone(), ..Preferences::default() };
+    let mut history = History::default();
+    let posed = next_question(&bank, cluster, &preferences, &mut history);
+    posed.ok_or_else(|| history.vetoes.pop().unwrap_or_else(|| bank.words.heading("no-question").into()))
 }
 
-/// Returns the sort key of a kind of question. The lowest is tried first.
-fn rank(
-    (template, usage): (&Template, &Usage),
-    is_urgent: bool,
-    wishes: &Wishes,
-    rng: &mut Rng,
-) -> (usize, Reverse<u32>) {
-    let age = wishes.recent.iter().rev().position(|name| *name == template.name);
-    let review = if wishes.due.contains_key(&template.concept) { 100 } else { 0 };
-    let urgency = if is_urgent { 45 } else { 0 };
-    (age.map_or(0, |age| RECENT_KINDS.saturating_sub(age)), Reverse(usage.priority + urgency + review + rng.u32(..100)))
+/// Reads the bank and its parts from `directory`. An error quotes its line, because the parts' files are joined.
+pub fn read_bank(directory: &Path) -> Result<Lesson, String> {
+    let texts =
+        lab_catalog::files::read_parts(directory).map_err(|error| format!("{}: {error}", directory.display()))?;
+    let files = LessonFiles::of(NAME.into(), texts);
+
+    let describe = |it: &Diagnostic| {
+        let text = match it.file.rsplit('/').next() {
+            Some("lesson.toml") => files.lesson,
+            Some("quiz.toml") => files.quiz,
+            _ => files.words,
+        };
+        let line = text.lines().nth(it.line.saturating_sub(1)).unwrap_or_default();
+        format!("{}: {}; {}\n    {line}\n", it.file, it.problem, it.cure)
+    };
+    Lesson::read(&files).map_err(|errors| errors.iter().map(describe).collect())
 }
 
 /// Returns the name of the lesson that teaches `kind`, or an empty string for an unknown kind.

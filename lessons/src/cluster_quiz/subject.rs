@@ -7,17 +7,17 @@ use lab_common::{
     id::{NodeId, TopicPartition},
     random,
 };
-use lab_picture::Order as _;
+use lab_picture::{Order as _, cluster::headlines, diagnosis::Health};
 use lab_runtime::view::{ClusterView, GroupType, GroupView, InTransaction, PartitionView, ProcessState, ReplicaView};
 use lab_sim::goal::{Evidence, Value};
 
-use super::Cluster;
+use super::{Cluster, fault};
 use crate::{Lesson, Variables};
 
 /// The variables that this module defines. One that is unknown in a cluster is `none`.
-pub(crate) const VARIABLES: &str = "simulated attached voters voters_up active up connected writer writer_name \
+const VARIABLES: &str = "simulated attached voters voters_up active up connected writer writer_name \
     topic p part replicas isr elr leader last_leader min_isr unclean moving \
-    hw leo lso log_start segments expires aborted markers \
+    hw leo lso log_start segments expires compacts aborted markers \
     group_id group_name members assigned committed owner owner_id owner_runs position member_session_ms is_static";
 
 const MAX_SUBJECTS: usize = 5;
@@ -31,15 +31,69 @@ pub(super) struct Subject {
     pub variables: Variables,
 }
 
-/// Returns at least one subject, in descending order of risk.
-pub(super) fn most_at_risk(
+/// Returns the names of a subject's variables, apart from the bank's facts.
+pub(crate) fn variable_names() -> impl Iterator<Item = &'static str> {
+    [VARIABLES, fault::VARIABLES].into_iter().flat_map(|names| names.split(' '))
+}
+
+/// Returns at least one subject for the general kinds of question. The partition `focus` comes first.
+pub(super) fn general(
     bank: &Lesson,
     cluster: Cluster<'_>,
     before: &Evidence,
+    focus: Option<&TopicPartition>,
+    rng: &mut Rng,
+) -> Result<Vec<Subject>, String> {
+    let groups = before.view().groups();
+    let ranked = best_partitions(before.view(), &groups, &|it| usize::from(Some(&it.name) == focus), Some(rng));
+
+    let mut subjects = Vec::new();
+    for partition in ranked {
+        subjects.push(Subject::of(bank, cluster, before, partition.as_ref(), &groups, rng)?);
+    }
+    Ok(subjects)
+}
+
+/// Returns at least one subject for the questions about `concern`: its partition, or else those that are closest to its
+/// culprit and group. Their order is not random, so that a chain stays with one partition.
+pub(super) fn diagnosed(
+    bank: &Lesson,
+    cluster: Cluster<'_>,
+    before: &Evidence,
+    concern: &Health,
     rng: &mut Rng,
 ) -> Result<Vec<Subject>, String> {
     let view = before.view();
-    let groups = view.groups();
+    let own_group = || view.consumers().find(|it| Some(it.id) == concern.culprit)?.group_id.as_ref();
+    let mut groups = view.groups();
+    if let Some(id) = concern.group.as_ref().or_else(own_group) {
+        groups.retain(|group| group.id == *id);
+    }
+
+    let closeness = |it: &PartitionView| {
+        [concern.culprit, concern.peer].into_iter().flatten().map(|id| involvement(view, id, it)).sum()
+    };
+    let ranked = match &concern.partition {
+        Some(name) => vec![headlines(view).into_iter().map(|it| it.partition).find(|it| it.name == *name)],
+        None => best_partitions(view, &groups, &closeness, None),
+    };
+
+    let mut subjects = Vec::new();
+    for partition in ranked {
+        let mut subject = Subject::described(cluster, view, partition.as_ref(), &groups, rng);
+        fault::describe_concern(&mut subject, view, concern);
+        subjects.push(subject.with_facts(bank, before)?);
+    }
+    Ok(subjects)
+}
+
+/// Returns the partitions of the highest `relevance`, or one `None` if there are no topics. `rng` breaks ties.
+fn best_partitions(
+    view: &ClusterView,
+    groups: &[GroupView],
+    relevance: &dyn Fn(&PartitionView) -> usize,
+    mut rng: Option<&mut Rng>,
+) -> Vec<Option<PartitionView>> {
     let without_controller = if view.active_controller().is_none() { led_partitions(view) } else { Vec::new() };
 
     let mut ranked = Vec::new();
@@ -47,17 +101,29 @@ pub(super) fn most_at_risk(
         // A partition without records or readers allows few kinds of question.
         let has_records = leader_log(view, partition).is_some_and(|log| log.log_end_offset > 0);
         let is_read = groups.iter().any(|group| reads(group, &partition.name));
-        let rank = 2 * risk(view, partition) + usize::from(has_records) + usize::from(is_read);
-        ranked.push(((rank, rng.u32(..)), Some(partition)));
+        let rank = 3 * relevance(partition) + usize::from(has_records) + usize::from(is_read);
+        let tie = rng.as_mut().map_or(0, |rng| rng.u32(..));
+        ranked.push(((rank, tie), Some(partition)));
     }
+
     ranked.order_by_key(|(rank, _)| Reverse(*rank));
     ranked.resize(ranked.len().clamp(1, MAX_SUBJECTS), ((0, 0), None));
+    ranked.into_iter().map(|(_, partition)| partition.cloned()).collect()
+}
 
-    let mut subjects = Vec::new();
-    for (_, partition) in ranked {
-        subjects.push(Subject::of(bank, cluster, before, partition, &groups, rng)?);
-    }
-    Ok(subjects)
+/// Counts the ways in which the node or client `id` leads, stores, reads or writes `partition`.
+fn involvement(view: &ClusterView, id: NodeId, partition: &PartitionView) -> usize {
+    let name = &partition.name;
+    let producer = view.writers().find(|it| it.id == id);
+    let ways = [
+        partition.leader == id.0,
+        partition.replicas.contains(&id),
+        view.replica(id, name).is_some_and(|log| log.is_leader),
+        view.consumers().any(|it| it.id == id && it.positions.iter().any(|at| at.name == *name)),
+        producer.is_some_and(|it| it.batches.iter().any(|batch| batch.name == *name)),
+        producer.is_some_and(|it| it.acked_offsets.iter().any(|(written, _)| written == name)),
+    ];
+    ways.into_iter().map(usize::from).sum()
 }
 
 /// Returns the partitions of the topics that are not internal.
@@ -85,15 +151,6 @@ fn led_partitions(view: &ClusterView) -> Vec<PartitionView> {
     found
 }
 
-/// Counts the signs that `partition` is in danger or has just failed over.
-fn risk(view: &ClusterView, partition: &PartitionView) -> usize {
-    let in_sync = partition.isr.iter().filter(|id| is_running(view, **id)).count();
-    usize::from(!is_running(view, NodeId(partition.leader)))
-        + usize::from(in_sync < partition.replicas.len())
-        + usize::from((in_sync as i32) < partition.min_insync_replicas)
-        + usize::from(partition.replicas.first() != Some(&NodeId(partition.leader)))
-}
-
 fn is_running(view: &ClusterView, id: NodeId) -> bool {
     view.node(id).is_some_and(|node| node.process == ProcessState::Alive && !node.is_stale)
 }
@@ -111,7 +168,7 @@ fn reads(group: &GroupView, partition: &TopicPartition) -> bool {
 }
 
 /// Returns a name that a user chose as a code span, so that none of it is read as markup or as a missing value.
-fn quoted(name: &str) -> Value {
+pub(super) fn quoted(name: &str) -> Value {
     let shown: String = name.chars().take(MAX_NAME_CHARS).collect();
     let rest = if shown.len() < name.len() { "..." } else { "" };
     format!("`{}{rest}`", shown.replace('`', "'").replace('…', "...")).into()
@@ -126,9 +183,18 @@ impl Subject {
         groups: &[GroupView],
         rng: &mut Rng,
     ) -> Result<Self, String> {
-        let view = before.view();
+        Self::described(cluster, before.view(), partition, groups, rng).with_facts(bank, before)
+    }
+
+    fn described(
+        cluster: Cluster<'_>,
+        view: &ClusterView,
+        partition: Option<&PartitionView>,
+        groups: &[GroupView],
+        rng: &mut Rng,
+    ) -> Self {
         let mut subject = Self { partition: None, risk: 0, variables: Variables::default() };
-        for name in VARIABLES.split(' ') {
+        for name in variable_names() {
             subject.set(name, Value::None);
         }
 
@@ -141,11 +207,16 @@ impl Subject {
             }
         }
 
-        subject.variables.define(&bank.facts, before).map_err(|error| error.to_string())?;
-        Ok(subject)
+        fault::describe_servers(&mut subject, view);
+        subject
     }
 
-    fn set(&mut self, name: &str, value: Value) {
+    fn with_facts(mut self, bank: &Lesson, before: &Evidence) -> Result<Self, String> {
+        self.variables.define(&bank.facts, before).map_err(|error| error.to_string())?;
+        Ok(self)
+    }
+
+    pub fn set(&mut self, name: &str, value: Value) {
         self.variables.0.insert(name.into(), value);
     }
 
@@ -175,7 +246,6 @@ impl Subject {
 
     fn describe_partition(&mut self, view: &ClusterView, partition: &PartitionView) {
         self.partition = Some(partition.name.clone());
-        self.risk = risk(view, partition);
         self.set("topic", partition.name.topic.as_str().into());
         self.set("p", partition.name.partition.into());
         self.set("part", format!("`{}`", partition.name).into());
@@ -194,6 +264,7 @@ impl Subject {
         self.set("lso", log.last_stable_offset.into());
         self.set("log_start", log.log_start_offset.into());
         self.set("segments", log.segments[..log.segments.len().min(4)].to_vec().into());
+        self.set("compacts", log.compacts.into());
         self.set("expires", (log.retention_ms.is_some() && log.tiered.is_none()).into());
 
         let offsets = |matches: fn(InTransaction) -> bool| -> Vec<i64> {

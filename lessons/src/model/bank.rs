@@ -13,7 +13,7 @@
 //! - `cluster.repair.OPTION`: Lines that run before `do`, separated by `; `. `observed` must then be true for the right
 //!   option, and false for the others.
 //! - `cluster.priority`, `cluster.urgent`: A number from 0 to about 100 by which the question is preferred, and a
-//!   condition that raises it.
+//!   condition under which it comes before the others, because the state is at risk although no diagnosis names it.
 //! - `cluster.lesson`, `cluster.offsets`: The lesson that teaches the answer, and whether the options are offsets on
 //!   the map.
 //!
@@ -23,6 +23,13 @@
 //! A `[[chain]]` in `lesson.toml` asks its `kinds` in an interview, each on the outcome of the one before, and ends in
 //! the `open` question of the interview's level. `only.KIND` restricts a question's variables, `then.KIND` has lines to
 //! run after it, and `## chain.NAME` has the lead-ins.
+//!
+//! A `[[diagnosis]]` in `lesson.toml` is the chain of questions about its `problems`, such as `Unavailable` or
+//! `Harm(Lost)`. The first one whose `when` holds is used. Each of its steps `why`, `follows`, `repair` and `price` asks
+//! the first of its kinds that applies, restricted by `only.KIND`. The variable `problem` is `none` outside such a chain.
+//! The chain of `Killed` restarts a real node that an earlier question had the learner kill.
+//!
+//! The three files of each subdirectory are appended to those of `cluster-quiz/`. Its `[[part]]` can add `facts`.
 //!
 //! `cargo test -p lab-lessons --test cluster_quiz` checks the bank. `QUIZ_STATES` and `QUIZ_INTERVIEWS` set the numbers
 //! of clusters and interviews.
@@ -34,7 +41,7 @@ use toml::Spanned;
 
 use super::{Lesson, Reader, Template};
 use crate::{
-    cluster_quiz::{NAME, subject::VARIABLES},
+    cluster_quiz::{NAME, Step, subject},
     raw::{RawQuiz, RawQuizzes, Text},
 };
 
@@ -46,6 +53,7 @@ pub(crate) const OUTCOME: &str = "outcome";
 pub(crate) struct Bank {
     usages: Vec<Usage>,
     pub chains: Vec<Chain>,
+    pub diagnoses: Vec<DiagnosisChain>,
     /// The values of each placeholder in a chain's scenario, separated by spaces.
     pub variations: SortedMap<String, Text>,
 }
@@ -56,7 +64,7 @@ pub(crate) struct Usage {
     kind: String,
     pub lesson: String,
     pub priority: u32,
-    /// The condition under which the kind concerns what has just happened or is at risk.
+    /// The condition under which the kind concerns a risk that no diagnosis names.
     pub urgent: Option<Expr>,
     pub has_offsets: bool,
     /// The outcome after the template's lines have run or, for a repair, whether it worked.
@@ -74,6 +82,15 @@ pub(crate) struct Chain {
     pub links: Vec<Link>,
 }
 
+/// The questions about one kind of diagnosis.
+#[derive(Clone, Debug)]
+pub(crate) struct DiagnosisChain {
+    pub problems: Vec<String>,
+    pub when: Option<Expr>,
+    /// The alternatives for each step, in order.
+    pub links: Vec<(Step, Link)>,
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct Link {
     pub kind: String,
@@ -89,6 +106,28 @@ pub(super) struct RawBank {
     facts: SortedMap<String, Text>,
     variations: SortedMap<String, Text>,
     chain: Vec<RawChain>,
+    #[serde(default)]
+    diagnosis: Vec<RawDiagnosis>,
+    #[serde(default)]
+    part: Vec<RawPart>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawPart {
+    facts: SortedMap<String, Text>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct RawDiagnosis {
+    problems: Vec<String>,
+    when: Option<Text>,
+    why: Vec<Text>,
+    follows: Vec<Text>,
+    repair: Vec<Text>,
+    price: Vec<Text>,
+    only: SortedMap<String, Text>,
 }
 
 #[derive(Deserialize)]
@@ -127,13 +166,23 @@ impl Lesson {
 }
 
 impl Reader<'_> {
-    pub(super) fn bank(&mut self, raw: RawBank, quizzes: RawQuizzes) -> Lesson {
-        let mut names: Vec<String> = VARIABLES.split(' ').map(String::from).collect();
+    pub(super) fn bank(&mut self, mut raw: RawBank, quizzes: RawQuizzes) -> Lesson {
+        let mut names: Vec<String> = subject::variable_names().map(String::from).collect();
+        for (name, text) in raw.part.iter().flat_map(|part| &part.facts) {
+            let replaced = raw.facts.insert(name.clone(), text.clone());
+            if replaced.is_some() || names.contains(name) {
+                self.report(self.lesson, text, format!("{name:?} is already defined"), "rename this fact");
+            }
+        }
+
         let facts = self.definitions(self.lesson, &raw.facts, &names);
         names.extend(raw.facts.keys().cloned());
 
         let mut lesson = Lesson { name: NAME.into(), facts, ..Lesson::default() };
         for quiz in quizzes.quizzes {
+            if lesson.quiz(quiz.name.get_ref()).is_some() {
+                self.report(self.quiz, &quiz.name, "another question has this name", "rename it");
+            }
             if let Some((template, usage)) = self.bank_template(quiz, &names) {
                 lesson.quizzes.push(template);
                 lesson.bank.usages.push(usage);
@@ -142,6 +191,10 @@ impl Reader<'_> {
         for chain in raw.chain {
             let chain = self.chain(chain, &lesson, &names);
             lesson.bank.chains.push(chain);
+        }
+        for chain in raw.diagnosis {
+            let chain = self.diagnosis_chain(chain, &lesson, &names);
+            lesson.bank.diagnoses.push(chain);
         }
 
         lesson.bank.variations = raw.variations;
@@ -174,19 +227,48 @@ impl Reader<'_> {
     fn chain(&mut self, raw: RawChain, bank: &Lesson, facts: &[String]) -> Chain {
         let mut links = Vec::new();
         for kind in &raw.kinds {
-            let Some(template) = bank.quiz(kind.get_ref()) else {
-                self.report(self.lesson, kind, "unknown question", "use a name from quiz.toml");
-                continue;
-            };
-
-            let kind = template.name.clone();
-            let names = variable_names(template, facts);
-            let only = raw.only.get(&kind).and_then(|only| self.expr(self.lesson, only, &names));
-            let then = raw.then.get(&kind).map(|lines| lines.get_ref().split("; ").map(String::from).collect());
-            links.push(Link { kind, only, then: then.unwrap_or_default() });
+            let Some(link) = self.chain_link(kind, &raw.only, bank, facts) else { continue };
+            let then = raw.then.get(&link.kind).map(|lines| lines.get_ref().split("; ").map(String::from).collect());
+            links.push(Link { then: then.unwrap_or_default(), ..link });
         }
         let scenario = Vec::from_iter(raw.scenario.trim().lines()).join(",");
         Chain { name: raw.name, scenario, open: raw.open, links }
+    }
+
+    fn diagnosis_chain(&mut self, raw: RawDiagnosis, bank: &Lesson, facts: &[String]) -> DiagnosisChain {
+        let steps = [
+            (Step::Why, &raw.why),
+            (Step::Follows, &raw.follows),
+            (Step::Repair, &raw.repair),
+            (Step::Price, &raw.price),
+        ];
+        let mut links = Vec::new();
+        for (step, kinds) in steps {
+            for kind in kinds {
+                let Some(link) = self.chain_link(kind, &raw.only, bank, facts) else { continue };
+                links.push((step, link));
+            }
+        }
+
+        let when = raw.when.and_then(|when| self.expr(self.lesson, &when, facts));
+        DiagnosisChain { problems: raw.problems, when, links }
+    }
+
+    fn chain_link(
+        &mut self,
+        kind: &Text,
+        only: &SortedMap<String, Text>,
+        bank: &Lesson,
+        facts: &[String],
+    ) -> Option<Link> {
+        let Some(template) = bank.quiz(kind.get_ref()) else {
+            self.report(self.lesson, kind, "unknown question", "use a name from quiz.toml");
+            return None;
+        };
+
+        let names = variable_names(template, facts);
+        let only = only.get(&template.name).and_then(|only| self.expr(self.lesson, only, &names));
+        Some(Link { kind: template.name.clone(), only, then: Vec::new() })
     }
 }
 

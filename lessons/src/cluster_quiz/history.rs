@@ -1,0 +1,142 @@
+//! What a quiz has asked so far, and which nodes of a real cluster it has had the learner kill.
+
+use lab_common::id::NodeId;
+use lab_picture::diagnosis::{Health, Problem};
+use lab_runtime::view::{Action, ClusterView, ProcessState};
+
+use super::{Posed, Trial};
+
+/// The questions of one quiz. [`super::next_question`] adds to it.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    /// Why kinds that applied were not posed in the latest selection, each as `kind: reason`.
+    pub vetoes: Vec<String>,
+    entries: Vec<Entry>,
+    /// The nodes whose crash a question predicted, each with whether a later one has offered to start it.
+    victims: Vec<(NodeId, bool)>,
+    pub(super) is_restoration_next: bool,
+}
+
+/// A step of the chain of questions about a diagnosis.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    Why,
+    Follows,
+    Repair,
+    Price,
+}
+
+/// The part of a concern that stays the same while time passes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Situation {
+    problem: Problem,
+    parties: [Option<NodeId>; 2],
+}
+
+/// A question's place in the chain with the index `chain`.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Place {
+    pub concern: Situation,
+    pub chain: usize,
+    pub step: Step,
+}
+
+#[derive(Clone, Debug)]
+struct Entry {
+    kind: String,
+    /// The question with its right answer.
+    text: String,
+    /// That of the status line.
+    situation: Option<Situation>,
+    place: Option<Place>,
+}
+
+impl Situation {
+    pub fn of(health: &Health) -> Self {
+        Self { problem: health.problem, parties: [health.culprit, health.peer] }
+    }
+}
+
+impl History {
+    pub fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    /// Returns the step of the latest question, or `None` if it was a general one.
+    pub fn step(&self) -> Option<Step> {
+        Some(self.entries.last()?.place?.step)
+    }
+
+    /// Returns the problem that the latest question was about.
+    pub fn problem(&self) -> Option<Problem> {
+        Some(self.entries.last()?.place?.concern.problem)
+    }
+
+    /// Returns a node that was killed for a question, and is still down.
+    pub fn restoration(&self, view: &ClusterView) -> Option<NodeId> {
+        self.victims.iter().map(|(id, _)| *id).rfind(|id| is_down(view, *id))
+    }
+
+    /// Makes the next question the prediction that starts the node of [`Self::restoration`].
+    pub fn skip_to_restoration(&mut self) {
+        self.is_restoration_next = true;
+    }
+
+    pub(super) fn has_offered_start(&self, node: NodeId) -> bool {
+        self.victims.contains(&(node, true))
+    }
+
+    pub(super) fn has_kind(&self, kind: &str, situation: Option<Situation>) -> bool {
+        self.entries.iter().any(|entry| entry.kind == kind && entry.situation == situation)
+    }
+
+    /// Returns the position of the latest question of `kind`, in any situation.
+    pub(super) fn last_use(&self, kind: &str) -> Option<usize> {
+        self.entries.iter().rposition(|entry| entry.kind == kind)
+    }
+
+    pub(super) fn has_question(&self, posed: &Posed) -> bool {
+        let text = text(posed);
+        self.entries.iter().any(|entry| entry.text == text)
+    }
+
+    /// Returns the step that the chain about `concern` has reached.
+    pub(super) fn progress(&self, concern: Situation, chain: usize) -> Option<Step> {
+        let mut places = self.entries.iter().filter_map(|entry| entry.place);
+        places.rfind(|place| place.concern == concern && place.chain == chain).map(|place| place.step)
+    }
+
+    pub(super) fn add(
+        &mut self,
+        posed: &Posed,
+        view: &ClusterView,
+        situation: Option<Situation>,
+        place: Option<Place>,
+    ) {
+        self.entries.push(Entry { kind: posed.question.name.clone(), text: text(posed), situation, place });
+
+        self.victims.retain(|(id, _)| is_down(view, *id));
+        match posed.trial.as_ref().map(Trial::action) {
+            Some(Action::Kill { node }) => self.victims.push((*node, false)),
+            Some(Action::Start { node }) => {
+                for (id, is_offered) in &mut self.victims {
+                    *is_offered |= id == node;
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn text(posed: &Posed) -> String {
+    let right = posed.question.options.iter().find(|option| option.right);
+    format!("{} {}", posed.question.stem, right.map_or("", |option| &option.text))
+}
+
+fn is_down(view: &ClusterView, id: NodeId) -> bool {
+    view.node(id).is_some_and(|node| node.process == ProcessState::Down)
+}
