@@ -43,8 +43,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A KRaft voter is shown as down if its last fetch trails the latest fetch of any voter by more than this. For
 /// comparison, `controller.quorum.fetch.timeout.ms` defaults to 2 s (KIP-595).
 const VOTER_SILENT_MS: i64 = 5_000;
-/// The interval at which the topics' `min.insync.replicas` values are fetched again. They seldom change, so they are
-/// not fetched on every poll.
+/// The interval at which the topics' configs are fetched again. They seldom change, so not every poll fetches them.
 const CONFIG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
 const TOPIC: i8 = 2;
 
@@ -60,10 +59,18 @@ pub(super) struct Observer {
     /// The state of each broker from its last successful poll, with the time of that poll. It is still shown while the
     /// broker is unresponsive.
     reported: SortedMap<NodeId, (Time, BrokerView)>,
-    min_insync_replicas: BTreeMap<String, i32>,
+    configs: BTreeMap<String, TopicConfig>,
     configs_at: Option<Instant>,
     /// Whether a denied DescribeQuorum request has been logged.
     has_logged_denial: bool,
+}
+
+/// The configs of a topic that a view shows. They have Kafka's defaults if this client may not describe them.
+#[derive(Clone, Copy, Default)]
+struct TopicConfig {
+    min_insync_replicas: Option<i32>,
+    allows_unclean_election: bool,
+    compacts: bool,
 }
 
 /// One broker's responses to DescribeCluster, Metadata and DescribeQuorum, which together describe the whole cluster.
@@ -88,7 +95,7 @@ impl Observer {
             clients: SortedMap::new(),
             silent: SortedMap::new(),
             reported: SortedMap::new(),
-            min_insync_replicas: BTreeMap::new(),
+            configs: BTreeMap::new(),
             configs_at: None,
             has_logged_denial: false,
         }
@@ -181,7 +188,8 @@ impl Observer {
         for topic in &metadata.topics {
             let name = topic.name.clone().unwrap_or_default();
             for partition in &topic.partitions {
-                let min_insync_replicas = self.min_insync_replicas.get(&name).copied().unwrap_or(1);
+                let config = self.configs.get(&name).copied().unwrap_or_default();
+                let min_insync_replicas = config.min_insync_replicas.unwrap_or(1);
                 let name = TopicPartition::new(&name, partition.partition_index);
                 let reassignment = reassignments.get(&name);
                 partitions.push(PartitionView {
@@ -194,6 +202,7 @@ impl Observer {
                     leader_epoch: partition.leader_epoch,
                     partition_epoch: -1,
                     min_insync_replicas: min_insync_replicas.min(partition.replica_nodes.len() as i32),
+                    allows_unclean_election: config.allows_unclean_election,
                     ..PartitionView::default()
                 });
             }
@@ -204,20 +213,27 @@ impl Observer {
 
     fn look_up_configs(&mut self, topics: &[&str]) {
         let fresh = self.configs_at.is_some_and(|at| at.elapsed() < CONFIG_REFRESH_INTERVAL);
-        let known = topics.iter().all(|&topic| self.min_insync_replicas.contains_key(topic));
+        let known = topics.iter().all(|&topic| self.configs.contains_key(topic));
         let Some(client) = self.clients.values_mut().next() else { return };
         if (fresh && known) || topics.is_empty() {
             return;
         }
+        let keys = ["min.insync.replicas", "unclean.leader.election.enable", "cleanup.policy"];
         let resource = |topic: &&str| DescribeConfigsResource {
             resource_type: TOPIC,
             resource_name: (*topic).into(),
-            configuration_keys: Some(vec!["min.insync.replicas".into()]),
+            configuration_keys: Some(keys.map(Into::into).into()),
         };
         let request = DescribeConfigsRequest { resources: topics.iter().map(resource).collect(), ..Default::default() };
         for result in client.call(&request).map(|response| response.results).unwrap_or_default() {
-            let value = result.configs.iter().find_map(|config| config.value.as_ref()?.parse().ok());
-            self.min_insync_replicas.insert(result.resource_name, value.unwrap_or(1));
+            let [minimum, unclean, policy] =
+                keys.map(|key| result.configs.iter().find(|config| config.name == key)?.value.as_deref());
+            let config = TopicConfig {
+                min_insync_replicas: minimum.and_then(|value| value.parse().ok()),
+                allows_unclean_election: unclean == Some("true"),
+                compacts: policy.is_some_and(|value| value.contains("compact")),
+            };
+            self.configs.insert(result.resource_name, config);
         }
         self.configs_at = Some(Instant::now());
     }
@@ -243,7 +259,12 @@ impl Observer {
         let process = if heard.is_err() && reported.is_fenced { ProcessState::Down } else { ProcessState::Alive };
         let is_stale = heard.is_err() && !reported.is_fenced;
         match heard {
-            Ok((replicas, share_partitions, groups)) => {
+            Ok((mut replicas, share_partitions, groups)) => {
+                for replica in &mut replicas {
+                    replica.compacts =
+                        self.configs.get(replica.name.topic.as_str()).is_some_and(|config| config.compacts);
+                }
+
                 let replayed = responses.quorum.iter().flat_map(|q| q.observers.iter().chain(&q.current_voters));
                 let replayed =
                     replayed.filter(|state| state.replica_id == id.0).map(|state| state.log_end_offset).max();
