@@ -6,10 +6,12 @@
 //! Each template derives its `outcome` from the cluster's state, by the rule that its explanation teaches. Forks confirm
 //! a prediction about a simulated cluster, and a [`Trial`] decides one about a real cluster.
 
+mod audit;
 mod case;
 pub(crate) mod chain;
 mod fault;
 mod history;
+mod probe;
 mod selection;
 pub(crate) mod subject;
 mod trial;
@@ -19,9 +21,11 @@ use std::{collections::BTreeMap, path::Path};
 use lab_common::id::TopicPartition;
 use lab_picture::diagnosis::Diagnosis;
 use lab_runtime::view::ClusterView;
-use lab_sim::sim::World;
+use lab_sim::{goal::Value, sim::World};
 
 pub use self::{
+    audit::{Finding, audit},
+    case::Veto,
     chain::pose_item,
     history::{History, Step},
     selection::next_question,
@@ -71,6 +75,10 @@ pub struct Posed {
     pub target: Option<Target>,
     /// Set for a prediction about a real cluster, whose right option is provisional until the trial is decided.
     pub trial: Option<Trial>,
+    /// The name of the lesson that teaches the outcome.
+    pub lesson: String,
+    /// A number, or the name of the right option.
+    pub outcome: Value,
 }
 
 /// The meaning of the options' `number`, if they can be pressed on the map.

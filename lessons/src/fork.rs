@@ -1,5 +1,8 @@
 //! Executes script lines against a simulated world. A question's lines run in a fork, which is a copy of the world.
 
+pub(crate) mod expand;
+
+use lab_client::tool::{INTERRUPT, is_tool};
 use lab_runtime::view::Action;
 use lab_sim::{goal::Evidence, sim::World};
 
@@ -194,8 +197,14 @@ pub(crate) fn run_bounded(
     spend(work, replicas * VIEW_WORK_PER_REPLICA)?;
 
     let mut reveal = Reveal::default();
-    for text in lines {
-        let line = line::read(&variables.fill(text), &[])?;
+    let mut has_tool = false;
+    for text in expand::expand(lines, variables, evidence)? {
+        let line = line::read(&text, &[])?;
+        if matches!(&line, Line::Act(Action::Type { line }) if is_tool(line)) {
+            has_tool = true;
+            interrupt_tool(world, &mut reveal)?;
+        }
+
         let is_optional = matches!(line, Line::Try(_));
         match line {
             Line::Act(action) | Line::Try(action) => match world.act(&action) {
@@ -216,7 +225,24 @@ pub(crate) fn run_bounded(
     }
 
     observe(world, evidence);
+    if has_tool {
+        interrupt_tool(world, &mut reveal)?;
+    }
     Ok(reveal)
+}
+
+/// Ends the tool that runs in the console, which would take the next command as its input.
+fn interrupt_tool(world: &mut World, reveal: &mut Reveal) -> Result<(), String> {
+    // A consumer needs a moment to leave its group, and only a second interrupt makes a producer abandon its records.
+    for _ in 0..2 {
+        if world.typed().is_some_and(|command| command.runs) {
+            let action = Action::Type { line: INTERRUPT.into() };
+            world.act(&action)?;
+            world.run_for(POLL_MS);
+            reveal.actions.push((std::mem::replace(&mut reveal.then_ms, POLL_MS), action));
+        }
+    }
+    Ok(())
 }
 
 fn wait_bounded(world: &mut World, ms: u64, replicas: usize, work: &mut usize) -> Result<(), String> {

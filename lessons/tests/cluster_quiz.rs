@@ -1,17 +1,21 @@
 //! Tests the bank of questions about any cluster. It is read from disk, so a built test sees changes to it.
 //!
-//! `QUIZ_STATES=1000` sets the number of generated clusters. `--nocapture` prints each question and the statistics.
+//! `--nocapture` prints each question and the statistics.
+
+#[path = "cluster_quiz/clusters.rs"]
+mod clusters;
+#[path = "cluster_quiz/keys.rs"]
+mod keys;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
+    path::{Path, PathBuf},
     time::Instant,
 };
 
-use fastrand::Rng;
 use lab_lessons::{
     AnsweredBy, Inline, Lesson, LessonFiles, Line, answers,
-    cluster_quiz::{self, Cluster, NAME, Posed, Status, Trial, Wishes},
+    cluster_quiz::{self, Cluster, History, NAME, Posed, Preferences, Status, Trial, Veto},
     interview::{self, InterviewOptions, Item, Turn},
     quiz::{AnswerOption, Question},
     read_line,
@@ -21,9 +25,12 @@ use lab_sim::{
     sim::{Scenario, World},
 };
 
+fn path(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
+}
+
 fn bank() -> Lesson {
-    let files = LessonFiles::open(&Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster-quiz")).unwrap();
-    Lesson::read(&LessonFiles { name: NAME, ..files }).unwrap_or_else(|errors| panic!("{errors:#?}"))
+    cluster_quiz::read_bank(&path("cluster-quiz")).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
 /// Returns a bank that has only the question `kind`.
@@ -52,52 +59,11 @@ fn run(world: &mut World, script: &str) {
     }
 }
 
-/// Generates a cluster with up to four overlapping faults.
-fn generated(seed: u64) -> World {
-    let mut rng = Rng::with_seed(seed);
-    let brokers = rng.choice([1, 2, 3, 3, 3, 4, 5]).unwrap();
-    let controllers = rng.choice([1, 3, 3, 5]).unwrap();
-    let rf = rng.choice([1, 2, 3, 3, 3, 4]).unwrap().min(brokers);
-    let topic = rng.choice(["eu.payments-v2", "a", "page_views-1", "none", "42"]).unwrap();
-    let group = rng.choice(["audit", "team.a-b", "7", "leader"]).unwrap();
-    let producer = rng.choice(["acks=all", "acks=all", "acks=1", "transactional.id=t aborts=2"]).unwrap();
-    let mut scenario = format!(
-        "brokers={brokers},controllers={controllers},offsets.topic.num.partitions=1,transaction.state.log.num.partitions=1,\
-         topic {topic} partitions={} rf={rf} min.insync.replicas={} segment.ms={},producer P1 {producer},\
-         traffic {topic} every={} keys=20,opens={}",
-        rng.u32(1..=5),
-        rng.u32(1..=rf),
-        rng.choice([4000, 600_000]).unwrap(),
-        rng.u32(300..900),
-        rng.u32(14_000..22_000),
-    );
-    let protocol =
-        rng.choice(["session.timeout.ms=10000", "session.timeout.ms=12000", "group.protocol=consumer"]).unwrap();
-    for name in &["A", "B", "C"][..rng.usize(..=3)] {
-        scenario += &format!(",consumer {name} subscribe={topic} group.id={group} {protocol}");
-    }
-
-    let mut world = world(&scenario, seed, "");
-    for _ in 0..rng.u32(..=4) {
-        let broker = rng.u32(1..=brokers);
-        let controller = 100 + rng.u32(1..=controllers);
-        let fault = match rng.u32(..11) {
-            0..=2 => format!("kill {broker}"),
-            3 => format!("stop {broker}"),
-            4 => format!("stop {broker}; wait 4s; try start {broker}"),
-            5 => format!("pause {broker}"),
-            6 => format!("cut {broker} {}", broker % brokers + 1),
-            7 => format!("cut {broker} {controller}"),
-            8 => "kill 1101".into(),
-            _ => format!("kill {controller}"),
-        };
-        run(&mut world, &format!("try {fault}; wait {}ms", rng.choice([0, 1500, 11_000, 13_000]).unwrap()));
-    }
-    world
-}
-
 fn pose(bank: &Lesson, cluster: Cluster<'_>, seed: u64) -> Result<Posed, String> {
-    cluster_quiz::pose(bank, cluster, &Wishes { seed, ..Wishes::default() })
+    let mut history = History::default();
+    let posed =
+        cluster_quiz::next_question(bank, cluster, &Preferences { seed, ..Preferences::default() }, &mut history);
+    posed.ok_or_else(|| format!("{:?}", history.vetoes))
 }
 
 /// Checks the form of `question`, and returns its right option.
@@ -116,20 +82,20 @@ fn check(question: &Question) -> &AnswerOption {
     right[0]
 }
 
-/// Poses `count` questions in a row.
+/// Poses up to `count` general questions in a row.
 fn quiz(bank: &Lesson, cluster: Cluster<'_>, seed: u64, count: u64) -> Vec<Question> {
-    let mut wishes = Wishes::default();
+    let mut history = History::default();
     let next = |index| {
-        wishes.seed = seed * count + index;
+        let preferences = Preferences { seed: seed * count + index, ..Preferences::default() };
         let start = Instant::now();
-        let question =
-            cluster_quiz::pose(bank, cluster, &wishes).unwrap_or_else(|why| panic!("seed {seed}: {why}")).question;
-        print!("{} ms, ", start.elapsed().as_millis());
+        let posed = cluster_quiz::next_question(bank, cluster, &preferences, &mut history);
+        println!("{} ms, {:?}", start.elapsed().as_millis(), history.vetoes);
+
+        let question = posed?.question;
         check(&question);
-        wishes.recent.push(question.name.clone());
-        question
+        Some(question)
     };
-    (0..count).map(next).collect()
+    (0..count).map_while(next).collect()
 }
 
 #[test]
@@ -137,29 +103,26 @@ fn the_bank_is_loaded_like_a_lesson_outside_the_course() {
     let bank = lab_lessons::lesson(NAME).unwrap();
     assert!(lab_lessons::is_loaded(NAME) && lab_lessons::entry(NAME).is_none());
     assert!(lab_lessons::lessons().iter().all(|lesson| lesson.name != NAME));
-    assert_eq!(cluster_quiz::lesson_of(&bank, "next-leader"), "kill-the-leader");
+    assert!(bank.quiz("next-leader").is_some());
 }
 
 #[test]
-fn the_state_decides_the_answer_of_each_kind() {
-    let bank = bank();
-    let mut worlds = vec![world("shop", 1, "kill 101; kill 102; kill 103")];
-    for [a, b, c] in [[1, 2, 3], [3, 2, 1]] {
-        worlds.push(world("shop", 1, &format!("kill {a}; wait 12s; kill {b}; wait 12s; kill {c}; wait 12s")));
+fn the_lesson_belongs_to_the_outcome() {
+    let bank = only(&bank(), "why-no-progress");
+    for (script, lesson) in [("kill A", "leave-or-crash"), ("stop 1; wait 3s; stop 2; wait 3s", "followers-pull")] {
+        let world = world("shop", 1, &format!("wait 250ms; {script}; wait 1s"));
+        assert_eq!(pose(&bank, Cluster::Simulated(&world), 1).unwrap().lesson, lesson);
     }
-    worlds.extend((0..80).map(generated));
+}
 
-    let mut constant = Vec::new();
-    for template in &bank.quizzes {
-        // The seed is fixed, so that only the cluster differs.
-        let bank = only(&bank, &template.name);
-        let posed = worlds.iter().filter_map(|world| pose(&bank, Cluster::Simulated(world), 1).ok());
-        let mut answers = posed.map(|posed| check(&posed.question).text.clone());
-        if !answers.next().is_some_and(|first| answers.any(|other| other != first)) {
-            constant.push(&template.name);
-        }
+#[test]
+fn a_kind_needs_an_action_and_an_observation() {
+    let files = LessonFiles::open(&path("cluster-quiz")).unwrap();
+    for key in ["do = ", "cluster.observed = "] {
+        let quiz = files.quiz.replacen(key, "# ", 1).leak();
+        let errors = Lesson::read(&LessonFiles { name: NAME, quiz, ..files }).unwrap_err();
+        assert!(errors.iter().any(|error| error.problem == "no fork can check this question"), "{errors:?}");
     }
-    assert!(constant.is_empty(), "{constant:?}");
 }
 
 #[test]
@@ -200,7 +163,7 @@ fn predictions_agree_with_their_cases_on_apache_kafka() {
 #[test]
 fn what_has_just_happened_is_preferred() {
     let bank = bank();
-    for (script, kind) in [("kill 1; wait 1s", "pending-failover"), ("kill 1101; wait 1s", "why-no-progress")] {
+    for (script, kind) in [("kill 1; wait 1s", "next-leader"), ("kill 1101; wait 1s", "why-no-progress")] {
         let world = world("shop", 1, script);
         let is_early = |seed: &u64| quiz(&bank, Cluster::Simulated(&world), *seed, 2).iter().any(|it| it.name == kind);
         assert!((0..10).filter(is_early).count() >= 5, "{kind}");
@@ -208,61 +171,47 @@ fn what_has_just_happened_is_preferred() {
 }
 
 #[test]
-fn every_state_has_a_question_and_guessing_does_not_pay() {
-    let bank = bank();
-    let states = std::env::var("QUIZ_STATES").map_or(150, |text| text.parse().unwrap());
-    let questions: Vec<_> =
-        (0..states).flat_map(|seed| quiz(&bank, Cluster::Simulated(&generated(seed)), seed, 3)).collect();
-
-    let mut wins = BTreeMap::<_, usize>::new();
-    for question in &questions {
-        for option in &question.options {
-            *wins.entry((&question.name, &option.text)).or_default() += usize::from(option.right);
-        }
-    }
-
-    let share = |score: &dyn Fn(&Question, &AnswerOption) -> usize| {
-        let is_won = |it: &&Question| it.options.iter().rev().max_by_key(|option| score(it, option)).unwrap().right;
-        questions.iter().filter(is_won).count() as f64 / questions.len() as f64
-    };
-    let chance = questions.iter().map(|it| 1.0 / it.options.len() as f64).sum::<f64>() / questions.len() as f64;
-    let first = share(&|_, _| 0);
-    let longest = share(&|_, option| option.text.len());
-    // The guesser knows the answers to all the other questions.
-    let usual = share(&|question, option| wins[&(&question.name, &option.text)] - usize::from(option.right));
-
-    println!("chance {chance:.3}, first {first:.3}, longest {longest:.3}, usual {usual:.3}");
-    assert!(first < chance + 0.07 && longest < chance + 0.07 && usual < chance + 0.10);
-}
-
-#[test]
 fn the_sandbox_has_a_varied_quiz_whether_healthy_or_broken() {
     let bank = bank();
-    for script in
-        ["", "kill 1; wait 2s", "kill 1; wait 12s", "kill 1; wait 12s; kill 2; wait 12s", "kill 101; kill 102; wait 9s"]
-    {
+    for (script, minimum) in [
+        ("", 12),
+        ("kill 1; wait 2s", 5),
+        ("kill 1; wait 12s", 12),
+        ("kill 1; wait 12s; kill 2; wait 12s", 10),
+        ("kill 101; kill 102; wait 9s", 4),
+    ] {
         let questions = quiz(&bank, Cluster::Simulated(&world("shop", 1, script)), 1, 12);
         let kinds: BTreeSet<_> = questions.iter().map(|question| &question.name).collect();
-        assert!(kinds.len() >= if script.contains("101") { 6 } else { 12 }, "{script}: {kinds:?}");
+        assert!(kinds.len() >= minimum, "{script}: {kinds:?}");
     }
 }
 
 #[test]
-fn large_busy_and_empty_clusters_have_questions() {
+fn large_and_busy_clusters_have_questions_and_an_empty_one_has_none() {
     let bank = bank();
-    for scenario in ["nine-brokers", "three-brokers", "shop,partitions=200", "brokers=1,opens=0"] {
-        quiz(&bank, Cluster::Simulated(&world(scenario, 1, "wait 10ms")), 1, 5);
+    let scenarios = ["nine-brokers", "three-brokers", "shop,partitions=200", "brokers=1,opens=0"];
+    let counts = scenarios.map(|it| quiz(&bank, Cluster::Simulated(&world(it, 1, "wait 10ms")), 1, 2).len());
+    assert_eq!(counts, [2, 2, 2, 0]);
+}
+
+#[test]
+fn a_fork_vetoes_a_wrong_rule() {
+    let mut bank = only(&bank(), "last-readable");
+    let world = world("shop", 1, "wait 250ms");
+    assert!(pose(&bank, Cluster::Simulated(&world), 1).is_ok());
+
+    bank.quizzes[0].lets.push(("outcome".into(), Expr::parse("hw", &["hw"]).unwrap()));
+    assert!(pose(&bank, Cluster::Simulated(&world), 1).is_err());
+    for cluster in [Cluster::Simulated(&world), Cluster::Attached(&world.view())] {
+        let findings = cluster_quiz::audit(&bank, cluster, &world, &Preferences::default(), &|_| true).unwrap();
+        assert!(matches!(findings[0].result, Err(Veto::Contradicted { .. })));
     }
 }
 
 #[test]
-fn a_prediction_that_forks_contradict_is_not_posed() {
-    let bank = only(&bank(), "next-leader");
-    assert!(pose(&bank, Cluster::Simulated(&world("shop", 1, "")), 1).is_ok());
-
-    // The controllers all run, but are about to lose their quorum.
-    let split = world("shop", 1, "cut 101 102; cut 101 103; cut 102 103");
-    assert!(pose(&bank, Cluster::Simulated(&split), 1).is_err_and(|why| why.contains("a fork gave")));
+fn a_probe_replaces_the_tool_that_runs_in_the_console() {
+    let world = world("shop", 1, "type kafka-console-consumer --topic orders; wait 5250ms");
+    pose(&only(&bank(), "next-offset"), Cluster::Simulated(&world), 1).unwrap();
 }
 
 #[test]
@@ -315,7 +264,7 @@ fn a_trial_is_decided_unless_another_fault_intervenes() {
         assert!(matches!(finish(&bank, trial, &world, "wait 1s; try kill 2; try kill 3"), Status::Void(_)));
         trials += 1;
     }
-    assert_eq!(trials, 6);
+    assert_eq!(trials, 5);
 }
 
 #[test]

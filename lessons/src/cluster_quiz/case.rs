@@ -2,10 +2,12 @@
 
 use fastrand::Rng;
 use lab_common::{id::TopicPartition, random};
+use lab_picture::Order as _;
 use lab_sim::{
     goal::{Evidence, Expr, Value},
     sim::World,
 };
+use thiserror::Error;
 
 use super::{Cluster, Posed, Target, Trial, subject::Subject};
 use crate::{
@@ -20,6 +22,36 @@ const MAX_OPTIONS: usize = 4;
 const SAMPLES: usize = 30;
 /// The delay of the second fork, which shifts its actions against heartbeats, fetches and traffic.
 const DELAY_MS: u64 = 430;
+/// The fraction of the work that is left for shorter scripts after one has used it up.
+const RESERVE_DIVISOR: usize = 3;
+
+/// The reason why a question that applies to a cluster is not posed.
+#[derive(Clone, Debug, PartialEq, Error)]
+pub enum Veto {
+    /// The engine disagrees with the template's rule.
+    #[error("a fork gave {observed} instead of {expected} for: {stem}")]
+    Contradicted { stem: String, expected: Value, observed: Value },
+    /// The question is about an instant that passed before its script could probe it.
+    #[error("the cluster changed before a fork could check the answer")]
+    Overtaken,
+    #[error("the cluster is too busy to simulate ahead")]
+    TooBusy,
+    /// An expression or a line of the template failed.
+    #[error("{0}")]
+    Invalid(String),
+}
+
+impl From<String> for Veto {
+    fn from(why: String) -> Self {
+        Self::Invalid(why)
+    }
+}
+
+impl From<Veto> for String {
+    fn from(veto: Veto) -> Self {
+        veto.to_string()
+    }
+}
 
 /// A template with values for all its variables.
 pub(super) struct Case<'a> {
@@ -32,8 +64,7 @@ pub(super) struct Case<'a> {
 }
 
 impl<'a> Case<'a> {
-    /// Selects a case that satisfies `only`, about the subjects most at risk to which the template applies. Each
-    /// possible outcome is equally likely, so that guessing the usual one does not pay.
+    /// Selects a case that satisfies `only`, about the first subject to which the template applies.
     pub fn select(
         bank: &'a Lesson,
         (template, usage): (&'a Template, &'a Usage),
@@ -42,56 +73,52 @@ impl<'a> Case<'a> {
         before: &Evidence,
         rng: &mut Rng,
     ) -> Result<Option<Self>, String> {
-        let mut cases = Vec::<Self>::new();
-        let mut risk = 0;
         for subject in subjects {
-            if subject.risk < risk || quiz::not_now(bank, template, &subject.variables, before).is_some() {
+            if quiz::not_now(bank, template, &subject.variables, before).is_some() {
                 continue;
             }
 
-            for _ in 0..if template.draw.is_empty() { 1 } else { SAMPLES / subjects.len() } {
+            for _ in 0..if template.draw.is_empty() { 1 } else { SAMPLES.div_ceil(subjects.len()) } {
                 let variables =
                     quiz::generate_variables(template, &subject.variables, before, rng).map_err(|it| it.to_string())?;
                 let outcome = variables.0.get(OUTCOME).cloned().unwrap_or_default();
-                let is_new = !outcome.is_none() && cases.iter().all(|case| case.outcome != outcome);
-                if is_new && only.is_none_or(|only| variables.holds(only, before)) {
-                    risk = subject.risk;
-                    cases.push(Self {
-                        bank,
-                        template,
-                        usage,
-                        partition: subject.partition.clone(),
-                        variables,
-                        outcome,
-                    });
+                if !outcome.is_none() && only.is_none_or(|only| variables.holds(only, before)) {
+                    let partition = subject.partition.clone();
+                    return Ok(Some(Self { bank, template, usage, partition, variables, outcome }));
                 }
             }
         }
-        Ok((!cases.is_empty()).then(|| cases.swap_remove(random::index(rng, cases.len()))))
+        Ok(None)
     }
 
-    /// Builds the question. Fails if a fork contradicts its outcome, or needs more than the remaining `work`.
+    /// Builds the question. On a simulated cluster, forks must confirm its outcome within the remaining `work`.
     pub fn pose(
-        self,
+        &self,
         cluster: Cluster<'_>,
         before: &Evidence,
         work: &mut usize,
         rng: &mut Rng,
-    ) -> Result<Posed, String> {
+    ) -> Result<Posed, Veto> {
         let mut question = self.question(before, rng)?;
         let mut trial = None;
         match cluster {
-            _ if self.template.lines.is_empty() => {}
             Cluster::Simulated(world) => question.reveal = self.confirm(&question, world, work)?,
-            Cluster::Real(_) => trial = Some(Trial::new(self.template, &question, &self.variables, before)?),
+            Cluster::Real(_) => trial = Trial::new((self.template, self.usage), &question, &self.variables, before),
             Cluster::Attached(_) => {}
         }
         explain(self.bank, &mut question, &self.variables);
 
-        let node = (question.kind == Kind::Stage).then_some(Target::Node);
-        let target = node.or(self.usage.has_offsets.then_some(Target::Offset));
+        let node = (question.kind == Kind::Stage || self.usage.has_nodes).then_some(Target::Node);
         let names_partition = self.bank.words.heading(&format!("quiz.{}", question.name)).contains("{part}");
-        Ok(Posed { question, about: self.partition.filter(|_| names_partition), target, trial })
+        let lesson = self.usage.lessons.get(&self.outcome.to_string()).map_or(&self.usage.lesson, |it| it.get_ref());
+        Ok(Posed {
+            question,
+            about: self.partition.clone().filter(|_| names_partition),
+            target: node.or(self.usage.has_offsets.then_some(Target::Offset)),
+            trial,
+            lesson: lesson.clone(),
+            outcome: self.outcome.clone(),
+        })
     }
 
     /// Returns the script that leads to the outcome.
@@ -105,7 +132,7 @@ impl<'a> Case<'a> {
         repair.map(String::from).chain(self.template.lines.iter().cloned()).collect()
     }
 
-    fn question(&self, before: &Evidence, rng: &mut Rng) -> Result<Question, String> {
+    fn question(&self, before: &Evidence, rng: &mut Rng) -> Result<Question, Veto> {
         let mut question = quiz::compose(self.bank, self.template, &self.variables, before, before, rng)
             .map_err(|error| error.to_string())?;
 
@@ -118,30 +145,51 @@ impl<'a> Case<'a> {
             }
         }
 
+        if self.usage.has_nodes {
+            options.order_by_key(|option| option.number.unwrap_or(i64::MAX));
+        }
         question.is_clear()?;
         Ok(question)
     }
 
     /// Checks that two forks with different timing reach the outcome, and that each wrong repair fails.
-    fn confirm(&self, question: &Question, world: &World, work: &mut usize) -> Result<Reveal, String> {
-        let observed = self.usage.observed.as_ref().ok_or("`do` needs `cluster.observed`")?;
+    pub fn confirm(&self, question: &Question, world: &World, work: &mut usize) -> Result<Reveal, Veto> {
+        let reserve = *work / RESERVE_DIVISOR;
         let mut check = |lines: &[String], delay_ms, expected: &Value| {
-            let (after, reveal) = fork::fork_bounded(lines, &self.variables, world, delay_ms, work)?;
-            match observed.eval(&self.variables.scope(&after)).map_err(|error| error.to_string())? {
-                value if value == *expected => Ok(reveal),
-                value => Err(format!("a fork gave {value} instead of {expected} for: {}", question.stem)),
+            let forked = fork::fork_bounded(lines, &self.variables, world, delay_ms, work);
+            if *work == 0 {
+                *work = reserve;
+                return Err(Veto::TooBusy);
             }
+
+            let (after, reveal) = forked?;
+            let observed = self.observe(&after)?;
+            if observed != *expected {
+                return Err(Veto::Contradicted { stem: question.stem.clone(), expected: expected.clone(), observed });
+            }
+            Ok(reveal)
         };
 
         let is_repair = !self.usage.repairs.is_empty();
         let expected = if is_repair { &Value::Bool(true) } else { &self.outcome };
         let reveal = check(&self.script(), 0, expected)?;
-        check(&self.script(), DELAY_MS, expected)?;
+        // A question about this instant has another answer a moment later.
+        if self.usage.unchanged.is_none() {
+            check(&self.script(), DELAY_MS, expected)?;
+        }
 
         for option in question.options.iter().filter(|option| is_repair && !option.right) {
             check(&self.script_of(&option.name), 0, &Value::Bool(false))?;
         }
         Ok(reveal)
+    }
+
+    fn observe(&self, after: &Evidence) -> Result<Value, Veto> {
+        let value = |expr: &Expr| expr.eval(&self.variables.scope(after)).map_err(|it| Veto::Invalid(it.to_string()));
+        match &self.usage.unchanged {
+            Some(unchanged) if !value(unchanged)?.is_true() => Err(Veto::Overtaken),
+            _ => value(&self.usage.observed),
+        }
     }
 }
 

@@ -96,7 +96,7 @@ pub fn pose_item(bank: &Lesson, item: &Item, world: &World) -> Result<Posed, Str
     let (chain, position) = locate(bank, item)?;
     let before = Evidence::begin(&world.view());
     let (case, mut rng) = case(bank, item, &chain.links[position], world, &before)?;
-    case.pose(Cluster::Simulated(world), &before, &mut { UNLIMITED }, &mut rng)
+    Ok(case.pose(Cluster::Simulated(world), &before, &mut { UNLIMITED }, &mut rng)?)
 }
 
 fn locate<'a>(bank: &'a Lesson, item: &Item) -> Result<(&'a Chain, usize), String> {

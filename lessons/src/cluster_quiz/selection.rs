@@ -1,6 +1,6 @@
 //! Selects the next question: the chains of the diagnosis, the restart of what the quiz has broken, and general kinds.
 
-use std::{cmp::Reverse, mem, slice};
+use std::{cmp::Reverse, fmt::Display, mem, slice};
 
 use fastrand::Rng;
 use lab_common::id::NodeId;
@@ -145,7 +145,7 @@ impl<'a> Selection<'a> {
         for (_, kind, urgent) in kinds {
             let case = urgent.and_then(|index| self.case(kind, &subjects[index..=index], None));
             let Some(case) = case.or_else(|| self.case(kind, &subjects, None)) else { continue };
-            let posed = self.pose(kind, case);
+            let posed = self.pose(kind, &case);
             if let Some(posed) = posed.filter(|it| !self.history.has_question(it)) {
                 return Some((posed, None));
             }
@@ -159,20 +159,15 @@ impl<'a> Selection<'a> {
         let subjects = subject::diagnosed(self.bank, self.cluster, self.before, concern, &mut self.rng);
         let subjects = self.unless_vetoed("facts", subjects)?;
 
-        let variables = &subjects.first()?.variables;
-        let chains = &self.bank.bank.diagnoses;
-        let index = chains.iter().position(|chain| {
-            chain.problems.iter().any(|name| name == problem)
-                && chain.when.as_ref().is_none_or(|when| variables.holds(when, self.before))
-        })?;
-        Some((subjects, index, &chains[index]))
+        let index = self.bank.diagnosis_of(problem, &subjects.first()?.variables, self.before)?;
+        Some((subjects, index, &self.bank.bank.diagnoses[index]))
     }
 
     /// Poses `link` about the first of `subjects` to which it applies.
     fn pose_link(&mut self, link: &Link, subjects: &[Subject]) -> Option<Posed> {
         for subject in subjects {
             if let Some(case) = self.case(&link.kind, slice::from_ref(subject), link.only.as_ref()) {
-                return self.pose(&format!("{} in its chain", link.kind), case);
+                return self.pose(&format!("{} in its chain", link.kind), &case);
             }
         }
         None
@@ -188,7 +183,7 @@ impl<'a> Selection<'a> {
         self.unless_vetoed(kind, case)?
     }
 
-    fn pose(&mut self, kind: &str, case: Case<'_>) -> Option<Posed> {
+    fn pose(&mut self, kind: &str, case: &Case<'_>) -> Option<Posed> {
         let posed = case.pose(self.cluster, self.before, &mut self.work, &mut self.rng);
         self.unless_vetoed(kind, posed)
     }
@@ -198,7 +193,7 @@ impl<'a> Selection<'a> {
         self.rng.seed(name.bytes().fold(self.preferences.seed, |seed, byte| seed.rotate_left(5) ^ u64::from(byte)));
     }
 
-    fn unless_vetoed<T>(&mut self, kind: &str, result: Result<T, String>) -> Option<T> {
+    fn unless_vetoed<T>(&mut self, kind: &str, result: Result<T, impl Display>) -> Option<T> {
         if let Err(reason) = &result {
             self.history.vetoes.push(format!("{kind}: {reason}"));
         }

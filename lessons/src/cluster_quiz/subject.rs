@@ -11,7 +11,7 @@ use lab_picture::{Order as _, cluster::headlines, diagnosis::Health};
 use lab_runtime::view::{ClusterView, GroupType, GroupView, InTransaction, PartitionView, ProcessState, ReplicaView};
 use lab_sim::goal::{Evidence, Value};
 
-use super::{Cluster, fault};
+use super::{Cluster, fault, probe};
 use crate::{Lesson, Variables};
 
 /// The variables that this module defines. One that is unknown in a cluster is `none`.
@@ -27,13 +27,13 @@ const MAX_NAME_CHARS: usize = 48;
 pub(super) struct Subject {
     /// `None` if the cluster has no topic.
     pub partition: Option<TopicPartition>,
-    pub risk: usize,
+
     pub variables: Variables,
 }
 
 /// Returns the names of a subject's variables, apart from the bank's facts.
 pub(crate) fn variable_names() -> impl Iterator<Item = &'static str> {
-    [VARIABLES, fault::VARIABLES].into_iter().flat_map(|names| names.split(' '))
+    [VARIABLES, fault::VARIABLES, probe::VARIABLES].into_iter().flat_map(|names| names.split(' '))
 }
 
 /// Returns at least one subject for the general kinds of question. The partition `focus` comes first.
@@ -193,7 +193,7 @@ impl Subject {
         groups: &[GroupView],
         rng: &mut Rng,
     ) -> Self {
-        let mut subject = Self { partition: None, risk: 0, variables: Variables::default() };
+        let mut subject = Self { partition: None, variables: Variables::default() };
         for name in variable_names() {
             subject.set(name, Value::None);
         }
@@ -212,6 +212,7 @@ impl Subject {
     }
 
     fn with_facts(mut self, bank: &Lesson, before: &Evidence) -> Result<Self, String> {
+        probe::describe(&mut self.variables, before.view(), self.partition.as_ref());
         self.variables.define(&bank.facts, before).map_err(|error| error.to_string())?;
         Ok(self)
     }

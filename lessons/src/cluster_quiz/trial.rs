@@ -9,7 +9,13 @@ use lab_runtime::{
 use lab_sim::goal::{Evidence, Value};
 
 use super::{case::explain, subject::partitions};
-use crate::{Lesson, Line, Template, Variables, line, model::bank::OUTCOME, quiz::Question};
+use crate::{
+    Lesson, Line, Template, Variables,
+    fork::expand::expand,
+    line,
+    model::bank::{OUTCOME, Usage},
+    quiz::Question,
+};
 
 /// The time within which the learner must perform the fault.
 const TIMEOUT_MS: u64 = 600_000;
@@ -48,28 +54,35 @@ pub enum Status {
 }
 
 impl Trial {
-    /// Creates the trial of a template with one action. Its `try` lines apply only to a simulated cluster.
+    /// Creates the trial of a script that kills or starts one node. Its `try` lines and its probes run only in a fork.
     pub(super) fn new(
-        template: &Template,
+        (template, usage): (&Template, &Usage),
         question: &Question,
         variables: &Variables,
         before: &Evidence,
-    ) -> Result<Self, String> {
+    ) -> Option<Self> {
+        if !usage.repairs.is_empty() || usage.unchanged.is_some() {
+            return None;
+        }
+
         let mut action = None;
         let mut wait_ms = VIEW_LAG_MS;
-        for text in &template.lines {
-            match line::read(&variables.fill(text), &[])? {
-                Line::Act(fault) if action.is_none() => action = Some(fault),
+        for text in expand(&template.lines, variables, before).ok()? {
+            match line::read(&text, &[]).ok()? {
+                Line::Act(fault @ (Action::Kill { .. } | Action::Start { .. })) if action.is_none() => {
+                    action = Some(fault);
+                }
+                Line::Act(Action::Type { .. }) if usage.live.is_some() => {}
                 Line::Wait(ms) => wait_ms += ms,
                 Line::Try(_) => {}
-                _ => return Err(format!("{text}: a trial has only one action")),
+                _ => return None,
             }
         }
 
-        Ok(Self {
+        Some(Self {
             question: question.clone(),
             variables: variables.clone(),
-            action: action.ok_or("a trial needs an action")?,
+            action: action?,
             wait_ms,
             premise: premise(variables, before.view()),
             since: before.view().at,
@@ -149,7 +162,7 @@ impl Trial {
     fn decide(&mut self, bank: &Lesson, view: &ClusterView, elapsed_ms: u64) -> Result<(), &'static str> {
         let mut after = Evidence::default();
         after.observe(view, &self.events);
-        let observed = bank.kind(&self.question.name).and_then(|(_, usage)| usage.observed.as_ref());
+        let observed = bank.kind(&self.question.name).map(|(_, usage)| usage.live.as_ref().unwrap_or(&usage.observed));
         let outcome = observed.and_then(|it| it.eval(&self.variables.scope(&after)).ok()).unwrap_or_default();
 
         let mut question = self.question.clone();

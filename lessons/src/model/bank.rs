@@ -4,21 +4,26 @@
 //! group that reads it. subject.rs and the `[facts]` of `lesson.toml` describe them as variables. These keys differ
 //! from a lesson's:
 //!
-//! - `when`: Needs no text. Include `simulated` unless `do` is one `kill` or `start`, apart from waits and `try` lines,
-//!   and `!attached` if Kafka's APIs do not show a value that you use.
+//! - `when`: Needs no text, and excludes the states in which the rule fails. Include `simulated` if only a fork makes
+//!   the question safe, and `!attached` if Kafka's APIs do not show a value that you use.
 //! - `let.outcome`: The answer by Kafka's rule: a number for `answer = 'outcome'`, an option's name, or `none` to skip
-//!   these values of `draw`. Each possible outcome is equally likely.
-//! - `cluster.observed`: The outcome after `do`, which has no `until`. It must equal `outcome` in two forks with
-//!   different timing. On a real cluster, it decides the answer.
+//!   these values of `draw`.
+//! - `do`: Required. It has no `until`, but may have `when CONDITION => LINES` and `for NAME in LIST => LINES`. On a
+//!   real cluster, the learner performs a script of one `kill` or `start`. Any other is asked about a held view.
+//! - `cluster.observed`: Required. The outcome after `do`, by what the cluster did rather than by the rule. It must
+//!   equal `outcome` in two forks with different timing. On a real cluster, it decides the answer.
+//! - `cluster.live`: Replaces `observed` on a real cluster, where the script's `type` lines do not run.
+//! - `cluster.unchanged`: For a question about one instant, which has only one fork: whether its premise outlasted
+//!   `do`. Otherwise the question is not posed.
 //! - `cluster.repair.OPTION`: Lines that run before `do`, separated by `; `. `observed` must then be true for the right
 //!   option, and false for the others.
 //! - `cluster.priority`, `cluster.urgent`: A number from 0 to about 100 by which the question is preferred, and a
 //!   condition under which it comes before the others, because the state is at risk although no diagnosis names it.
-//! - `cluster.lesson`, `cluster.offsets`: The lesson that teaches the answer, and whether the options are offsets on
-//!   the map.
+//! - `cluster.lesson`, `cluster.lessons.OUTCOME`: The lesson that teaches the answer, and another for one outcome.
+//! - `cluster.offsets`, `cluster.nodes`: Whether the options that are numbers are offsets or nodes on the map.
 //!
 //! Explain the right option in two sentences, and a wrong one in one. An option that can be either has a second line,
-//! `- OPTION.right: ...`. Forks have a limit on their work, so a busy cluster gets mostly questions without `do`.
+//! `- OPTION.right: ...`. Forks have a limit on their work, so a busy cluster gets mostly those with a short `do`.
 //!
 //! A `[[chain]]` in `lesson.toml` asks its `kinds` in an interview, each on the outcome of the one before, and ends in
 //! the `open` question of the interview's level. `only.KIND` restricts a question's variables, `then.KIND` has lines to
@@ -35,13 +40,15 @@
 //! of clusters and interviews.
 
 use lab_common::sorted::{SortedMap, SortedSet};
-use lab_sim::goal::Expr;
+use lab_sim::goal::{Evidence, Expr};
 use serde::Deserialize;
 use toml::Spanned;
 
 use super::{Lesson, Reader, Template};
 use crate::{
+    Variables,
     cluster_quiz::{NAME, Step, subject},
+    fork::expand::{self, Prefix},
     raw::{RawQuiz, RawQuizzes, Text},
 };
 
@@ -63,12 +70,19 @@ pub(crate) struct Bank {
 pub(crate) struct Usage {
     kind: String,
     pub lesson: String,
+    /// The lessons that replace `lesson` for some outcomes.
+    pub lessons: SortedMap<String, Text>,
     pub priority: u32,
     /// The condition under which the kind concerns a risk that no diagnosis names.
     pub urgent: Option<Expr>,
     pub has_offsets: bool,
+    pub has_nodes: bool,
     /// The outcome after the template's lines have run or, for a repair, whether it worked.
-    pub observed: Option<Expr>,
+    pub observed: Expr,
+    /// The outcome on a real cluster, if `observed` needs a probe.
+    pub live: Option<Expr>,
+    /// Whether the premise of a question about one instant has outlasted the template's lines.
+    pub unchanged: Option<Expr>,
     /// The lines of each option that is a repair, separated by `; `.
     pub repairs: SortedMap<String, Text>,
 }
@@ -150,7 +164,11 @@ pub(crate) struct RawUsage {
     priority: u32,
     urgent: Option<Text>,
     offsets: bool,
+    nodes: bool,
+    lessons: SortedMap<String, Text>,
     observed: Option<Text>,
+    live: Option<Text>,
+    unchanged: Option<Text>,
     repair: SortedMap<String, Text>,
 }
 
@@ -158,6 +176,14 @@ impl Lesson {
     /// Returns the bank's kinds of question.
     pub(crate) fn kinds(&self) -> impl Iterator<Item = (&Template, &Usage)> {
         self.quizzes.iter().filter_map(|template| self.kind(&template.name))
+    }
+
+    /// Returns the index of the first chain of `problem` that applies to the subject with these `variables`.
+    pub(crate) fn diagnosis_of(&self, problem: &str, variables: &Variables, before: &Evidence) -> Option<usize> {
+        self.bank.diagnoses.iter().position(|chain| {
+            chain.problems.iter().any(|name| name == problem)
+                && chain.when.as_ref().is_none_or(|when| variables.holds(when, before))
+        })
     }
 
     pub(crate) fn kind(&self, name: &str) -> Option<(&Template, &Usage)> {
@@ -203,8 +229,12 @@ impl Reader<'_> {
     }
 
     fn bank_template(&mut self, mut raw: RawQuiz, facts: &[String]) -> Option<(Template, Usage)> {
-        let RawUsage { lesson, priority, urgent, offsets, observed, repair } = raw.cluster.take().unwrap_or_default();
-        if crate::entry(&lesson).is_none() {
+        let usage = raw.cluster.take().unwrap_or_default();
+        let lines = std::mem::take(&mut raw.lines);
+        if lines.is_empty() || usage.observed.is_none() {
+            self.report(self.quiz, &raw.name, "no fork can check this question", "add `do` and `cluster.observed`");
+        }
+        if usage.lessons.values().map(Text::get_ref).chain([&usage.lesson]).any(|name| crate::entry(name).is_none()) {
             self.report(self.quiz, &raw.name, "unknown lesson", "set `cluster.lesson` to a lesson of the course");
         }
 
@@ -215,13 +245,41 @@ impl Reader<'_> {
         }
         // A precondition needs no text here, because another kind is selected when it fails.
         let when = raw.when.take().and_then(|when| self.expr(self.quiz, &when, facts));
-        let template = Template { when, ..self.template(raw, "", facts, &SortedSet::new())? };
+        let mut template = Template { when, ..self.template(raw, "", facts, &SortedSet::new())? };
 
         let names = variable_names(&template, facts);
-        let observed = observed.and_then(|observed| self.expr(self.quiz, &observed, &names));
-        let urgent = urgent.and_then(|urgent| self.expr(self.quiz, &urgent, facts));
-        let kind = template.name.clone();
-        Some((template, Usage { kind, lesson, priority, urgent, has_offsets: offsets, observed, repairs: repair }))
+        for line in lines {
+            self.bank_line(&line, names.clone());
+            template.lines.push(line.into_inner());
+        }
+
+        let mut expr = |text: Option<Text>, names| self.expr(self.quiz, &text?, names);
+        let usage = Usage {
+            kind: template.name.clone(),
+            lesson: usage.lesson,
+            lessons: usage.lessons,
+            priority: usage.priority,
+            urgent: expr(usage.urgent, facts),
+            has_offsets: usage.offsets,
+            has_nodes: usage.nodes,
+            observed: expr(usage.observed, &names)?,
+            live: expr(usage.live, &names),
+            unchanged: expr(usage.unchanged, &names),
+            repairs: usage.repair,
+        };
+        Some((template, usage))
+    }
+
+    fn bank_line(&mut self, line: &Text, mut names: Vec<String>) {
+        let part = |text: &str| Spanned::new(line.span(), text.to_owned());
+        let (prefix, rest) = expand::split(line.get_ref());
+        if let Prefix::When(expr) | Prefix::For { list: expr, .. } = prefix {
+            self.expr(self.quiz, &part(expr), &names);
+        }
+        if let Prefix::For { name, .. } = prefix {
+            names.push(name.into());
+        }
+        self.line(self.quiz, &part(rest), &names, &SortedSet::new());
     }
 
     fn chain(&mut self, raw: RawChain, bank: &Lesson, facts: &[String]) -> Chain {
