@@ -9,6 +9,7 @@
 mod audit;
 mod case;
 pub(crate) mod chain;
+mod client;
 mod fault;
 mod history;
 mod probe;

@@ -11,7 +11,7 @@ use lab_picture::{Order as _, cluster::headlines, diagnosis::Health};
 use lab_runtime::view::{ClusterView, GroupType, GroupView, InTransaction, PartitionView, ProcessState, ReplicaView};
 use lab_sim::goal::{Evidence, Value};
 
-use super::{Cluster, fault, probe};
+use super::{Cluster, client, fault, probe};
 use crate::{Lesson, Variables};
 
 /// The variables that this module defines. One that is unknown in a cluster is `none`.
@@ -33,7 +33,7 @@ pub(super) struct Subject {
 
 /// Returns the names of a subject's variables, apart from the bank's facts.
 pub(crate) fn variable_names() -> impl Iterator<Item = &'static str> {
-    [VARIABLES, fault::VARIABLES, probe::VARIABLES].into_iter().flat_map(|names| names.split(' '))
+    [VARIABLES, fault::VARIABLES, client::VARIABLES, probe::VARIABLES].into_iter().flat_map(|names| names.split(' '))
 }
 
 /// Returns at least one subject for the general kinds of question. The partition `focus` comes first.
@@ -82,6 +82,7 @@ pub(super) fn diagnosed(
     for partition in ranked {
         let mut subject = Subject::described(cluster, view, partition.as_ref(), &groups, rng);
         fault::describe_concern(&mut subject, view, concern);
+        client::describe(&mut subject, cluster, view, concern);
         subjects.push(subject.with_facts(bank, before)?);
     }
     Ok(subjects)

@@ -72,7 +72,7 @@ fn running(view: &ClusterView) -> impl Iterator<Item = (&ApplicationView, &Topol
 
 /// Returns the failed record that is blocking the application's later input while it is retried, if any. Retries
 /// through a retry topic or a queue block nothing, so they do not count.
-fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
+pub fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
     let topology = application.topology.as_deref()?;
     let consumer = &application.consumer;
     let record = topology.record.as_ref()?;
@@ -89,7 +89,7 @@ fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
 
 /// Returns the error that made the application stop while processing a record, as happens with the setting
 /// `on-error=stop`. Returns `None` for an application that is running or that shut down cleanly.
-fn fatal_error(application: &ApplicationView) -> Option<&str> {
+pub fn fatal_error(application: &ApplicationView) -> Option<&str> {
     let is_interrupted = application.phase == ApplicationPhase::Closing && application.consumer.working_on.is_some();
     // A join can fail before its first record.
     let of_join = application.topology.as_ref().filter(|it| it.join.is_some()).and_then(|it| it.error.as_deref());
@@ -143,16 +143,20 @@ fn failed_task(view: &ClusterView) -> Option<Health> {
     })
 }
 
+/// Whether an application with this `topology` cannot process records without `external`.
+pub fn needs(topology: &TopologyView, external: &ExternalView) -> bool {
+    match external.kind {
+        ExternalKind::Database => topology.source == SourceKind::Table || !topology.tables.is_empty(),
+        ExternalKind::QueueBroker => topology.source == SourceKind::Queue || !topology.queues.is_empty(),
+        // Applications cache the schemas that they have used, so they may not need the registry.
+        ExternalKind::SchemaRegistry => false,
+    }
+}
+
 fn unavailable_external(view: &ClusterView) -> Option<Health> {
     let problem = |external: &ExternalView| {
-        let needs_it = |it: &TopologyView| match external.kind {
-            ExternalKind::Database => it.source == SourceKind::Table || !it.tables.is_empty(),
-            ExternalKind::QueueBroker => it.source == SourceKind::Queue || !it.queues.is_empty(),
-            // Applications cache the schemas that they have used, so they may not need the registry.
-            ExternalKind::SchemaRegistry => false,
-        };
         let cause = format!("{} is {}", view.name(external.id), external.process.name());
-        match running(view).find(|(_, topology)| needs_it(topology)) {
+        match running(view).find(|(_, topology)| needs(topology, external)) {
             Some((it, _)) => Health::new(
                 Problem::Application,
                 Level::Outage,
