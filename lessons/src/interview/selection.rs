@@ -126,7 +126,13 @@ fn select_single(
         let rank = |candidate: Candidate<'_>| {
             let is_new = !selected.iter().any(|other| candidate.overlaps(*other));
             let urgency = options.due.get(candidate.concept()).filter(|_| may_review);
-            (is_new, urgency, quotas[candidate.module()], candidate.is_open() == wants_open)
+            (
+                candidate.level() == options.level,
+                is_new,
+                urgency,
+                quotas[candidate.module()],
+                candidate.is_open() == wants_open,
+            )
         };
         let Some(best) = (0..pool.len()).min_by_key(|&index| Reverse(rank(pool[index]))) else { break };
         let candidate = pool.remove(best);
@@ -148,7 +154,13 @@ fn pool<'a>(
     let computed =
         lessons.iter().flat_map(|lesson| lesson.quizzes.iter().map(move |quiz| Candidate::Computed(lesson, quiz)));
     let mut pool: Vec<_> = answers.iter().map(Candidate::Open).chain(computed).collect();
-    pool.retain(|candidate| candidate.level() == options.level && options.modules.contains(candidate.module()));
+    pool.retain(|candidate| options.modules.contains(candidate.module()));
+
+    // One or two modules may have too few questions of a level, so the next level completes the interview.
+    let is_short = pool.iter().filter(|it| it.level() == options.level).count() < 2 * question_count(options.minutes);
+    let is_adjacent = |level: &str| level == "I" || options.level == "I";
+    pool.retain(|it| it.level() == options.level || is_short && is_adjacent(it.level()));
+
     pool.sort_by_cached_key(|candidate| rng.u32(..1_000_000) / candidate.weight(answers));
     pool
 }
