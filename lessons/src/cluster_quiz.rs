@@ -27,7 +27,7 @@ use lab_sim::{goal::Value, sim::World};
 pub use self::{
     audit::{Finding, audit},
     case::Veto,
-    chain::pose_item,
+    chain::{item_of, pose_item, replacement},
     history::{History, Step},
     selection::next_question,
     trial::{Status, Trial},

@@ -27,7 +27,8 @@
 //!
 //! A `[[chain]]` in `lesson.toml` asks its `kinds` in an interview, each on the outcome of the one before, and ends in
 //! the `open` question of the interview's level. `only.KIND` restricts a question's variables, `then.KIND` has lines to
-//! run after it, and `## chain.NAME` has the lead-ins.
+//! run after it, and `## chain.NAME` has the lead-ins. A chain with `faults` is an Advanced incident. All its questions
+//! are about the cluster after one of those scripts, and any of its `open` questions can end it.
 //!
 //! A `[[diagnosis]]` in `lesson.toml` is the chain of questions about its `problems`, such as `Unavailable` or
 //! `Harm(Lost)`. The first one whose `when` holds is used. Each of its steps `why`, `follows`, `repair` and `price` asks
@@ -93,6 +94,8 @@ pub(crate) struct Chain {
     pub scenario: String,
     /// The IDs of the open questions that can end the chain.
     pub open: Vec<String>,
+    /// The scripts of which one breaks the cluster before the first question, with lines separated by `; `.
+    pub faults: Vec<String>,
     pub links: Vec<Link>,
 }
 
@@ -150,6 +153,8 @@ struct RawChain {
     name: String,
     scenario: String,
     open: Vec<String>,
+    #[serde(default)]
+    faults: Vec<String>,
     kinds: Vec<Text>,
     #[serde(default)]
     only: SortedMap<String, Text>,
@@ -290,7 +295,7 @@ impl Reader<'_> {
             links.push(Link { then: then.unwrap_or_default(), ..link });
         }
         let scenario = Vec::from_iter(raw.scenario.trim().lines()).join(",");
-        Chain { name: raw.name, scenario, open: raw.open, links }
+        Chain { name: raw.name, scenario, open: raw.open, faults: raw.faults, links }
     }
 
     fn diagnosis_chain(&mut self, raw: RawDiagnosis, bank: &Lesson, facts: &[String]) -> DiagnosisChain {
