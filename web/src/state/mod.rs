@@ -12,5 +12,6 @@ pub(crate) mod memory;
 pub(crate) mod model;
 pub(crate) mod path;
 pub(crate) mod settings;
+pub(crate) mod typed;
 pub(crate) mod ui;
 pub(crate) mod words;

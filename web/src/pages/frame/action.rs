@@ -56,11 +56,7 @@ impl Primary {
         let (Some(step), scene) = (lesson.steps.get(course.step), &course.scene) else { return Self::Next };
         let label =
             || lesson.words.label(&format!("step.{}", step.name), "button").map(|label| course.variables.fill(label));
-        let open = course
-            .active
-            .as_ref()
-            .filter(|active| !active.locked)
-            .and_then(|active| Some((active, active.question.as_ref().ok()?)));
+        let open = course.active.as_ref().filter(|active| active.is_open() && active.question.is_ok());
         let is_watching = course.active.as_ref().is_some_and(|active| active.is_watching());
         let setback = scene
             .reply
@@ -76,8 +72,8 @@ impl Primary {
                 () if scene.can_replay => Self::Replay,
                 () => Self::Restart,
             },
-            _ if let Some((active, question)) = open => {
-                if active.draft.reply(question.kind).is_some() {
+            _ if let Some(active) = open => {
+                if active.is_answered() {
                     Self::LockIn
                 } else if props.is_summary {
                     Self::after(course)
@@ -172,7 +168,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let hinted = use_state_eq(|| None::<usize>);
     let phase = course.scene.phase;
     let verdict = course.scene.reply.as_ref().map(|reply| reply.verdict);
-    use_focus_when_lost(&button, (course.step, phase, verdict, course.active.as_ref().map(|it| it.locked)));
+    use_focus_when_lost(&button, (course.step, phase, verdict, course.active.as_ref().map(ActiveQuestion::is_open)));
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let key = lesson.steps.get(course.step).map(|step| format!("step.{}", step.name)).unwrap_or_default();
     let text = |label| {
@@ -198,13 +194,12 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
         let lab = lab.clone();
         html! { <button class="ui-quiet" aria-label={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /><span>{ label }</span></button> }
     };
-    let watch = course.active.as_ref().and_then(|active| active.watch.as_ref());
     let has_task = course.is_incident && !props.is_summary;
     let help = match () {
         () if has_task => {
             quiet("todo", if course.scene.offers.is_empty() { "Goals" } else { "Actions" }, Box::new(|_| show_task()))
         }
-        () if watch.is_some_and(|watch| !watch.is_over) => {
+        () if course.active.as_ref().is_some_and(ActiveQuestion::is_watching) => {
             quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration))
         }
         () if course.active.as_ref().is_some_and(ActiveQuestion::has_outcome) => {

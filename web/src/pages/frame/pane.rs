@@ -23,7 +23,10 @@ use crate::{
         memory::Memory,
         ui::{Dialog, UiAction},
     },
-    views::{quiz::QuestionForm, widgets::text::filled},
+    views::{
+        quiz::{Layout, QuestionForm},
+        widgets::text::filled,
+    },
 };
 
 #[derive(Properties, PartialEq)]
@@ -51,7 +54,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
         lab.lesson().is_some_and(|lesson| Memory::load().can_test_out(&lesson))
     });
     let share = use_click(|| UiAction::Dialog(Some(Dialog::Share)));
-    let is_locked = course.active.as_ref().is_some_and(|active| active.locked && course.step + 1 < course.steps);
+    let is_locked = course.active.as_ref().is_some_and(|active| !active.is_open() && course.step + 1 < course.steps);
     navigation::use_history(course);
     use_effect_with((course.step, is_locked, body.clone()), |(.., body)| {
         body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0));
@@ -109,7 +112,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
     let aside = words.label(&key, "aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
     if let Some(active) = course.active.as_ref().filter(|active| active.watch.is_some()) {
         let heading = if active.is_watching() { "Watch what happens" } else { "The result" };
-        return html! { <><h2 aria-live="polite">{ heading }</h2><QuestionForm active={active.clone()} is_framed=true />{ evidence::list(active, &mut prose) }</> };
+        return html! { <><h2 aria-live="polite">{ heading }</h2><QuestionForm active={active.clone()} layout={Layout::Pane} />{ evidence::list(active, &mut prose) }</> };
     }
     let text = prose.paragraphs(words.paragraphs(&key));
     html! {
@@ -118,7 +121,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
             { text }
             { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
             if step.scene.as_ref().is_some_and(SceneStep::has_alert) { <AlertForm test={course.alert.clone()} /> }
-            if let Some(active) = &course.active { <QuestionForm active={active.clone()} is_framed=true /> }
+            if let Some(active) = &course.active { <QuestionForm active={active.clone()} layout={Layout::Pane} /> }
             else if is_done { { stored_answer(lesson, course, &step.kind) } }
             if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.render(text) }</p></div> }
         </>

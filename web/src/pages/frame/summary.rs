@@ -21,7 +21,7 @@ use crate::{
         lab::{CourseView, DirectedView, Lab},
     },
     views::{
-        quiz::{QuestionForm, Questions},
+        quiz::{Layout, QuestionForm, Questions},
         widgets::text::filled,
     },
 };
@@ -79,7 +79,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             if !course.questions.is_empty() {
                 <details><summary>{ "Check your understanding" }</summary>
                     <Questions questions={course.questions.clone()} active={course.active.as_ref().map(|active| active.name.clone())} />
-                    if let Some(active) = &course.active { <QuestionForm active={active.clone()} is_framed=true />{ evidence::list(active, &mut prose) } }
+                    if let Some(active) = &course.active { <QuestionForm active={active.clone()} layout={Layout::Pane} />{ evidence::list(active, &mut prose) } }
                 </details>
             }
             { notes }

@@ -17,7 +17,7 @@ use crate::{
     views::{
         cluster::ClusterPicture,
         inspector::Inspector,
-        quiz::QuestionForm,
+        quiz::{Layout, QuestionForm},
         widgets::{health::HealthLine, text::filled},
     },
 };
@@ -32,7 +32,7 @@ pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
             <h1 class="ui-label" ref={heading} tabindex="-1">{ format!("{} · {topic}", if is_computed { "Scenario" } else { "Knowledge check" }) }</h1>
             // In a follow-up stored by release 0.2.0, the text may be only a lead-in that ends with a colon. Omit it.
             if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ filled(says) }</p> }
-            <QuestionForm active={(**active).clone()} sure={Some(*sure)} />
+            <QuestionForm active={(**active).clone()} layout={Layout::Card { sure: *sure }} />
             <Footer attempt={interview.attempt.clone()} />
         </article>
     }
@@ -44,7 +44,7 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
     let place = snapshot.interview.as_ref().map(|interview| &interview.place);
     let is_showing = matches!(place, Some(Place::Asking { showing: true, .. }));
     let is_watching = matches!(place, Some(Place::Asking { active, .. }) if active.is_watching());
-    let is_locked = matches!(place, Some(Place::Asking { active, .. }) if active.locked);
+    let is_locked = matches!(place, Some(Place::Asking { active, .. }) if !active.is_open());
     let last_locked = use_mut_ref(|| false);
     let was_locked = last_locked.replace(is_locked);
     use_effect_with((is_showing, section.clone()), move |(is_showing, section)| {

@@ -15,6 +15,7 @@ use crate::{
         lab::InterviewView,
         library::{self, use_answers},
         memory::{Memory, Outcome},
+        typed,
     },
     views::widgets::text::filled,
 };
@@ -43,19 +44,28 @@ struct CardProps {
 
 #[component]
 fn Card(CardProps { model, interview }: &CardProps) -> Html {
-    let (lab, heading, field, attempt) = (use_lab(), use_heading(), use_node_ref(), &interview.attempt);
+    let lab = use_lab();
+    let heading = use_heading();
+    let attempt = &interview.attempt;
     // The follow-up shows this lesson's cluster.
     use_effect_with(entry(&model.link.lesson).map(|lesson| lesson.name), |name| spawn_local(library::fetch(*name)));
-    let reveal = {
-        let field = field.clone();
-        move |_: MouseEvent| {
-            let given = field.cast::<HtmlTextAreaElement>().map(|field| field.value());
-            lab.reveal_model_answer(given.unwrap_or_default().trim().to_owned());
-        }
-    };
+    let model: &'static Answer = model;
     let (kind, question) = match attempt.second {
         true => ("Follow-up", &model.follow_up.question),
         false => (model.kind.label(), &model.question),
+    };
+
+    let text = use_state_eq(|| typed::load(question));
+    let given = String::clone(&text);
+    let value = given.clone();
+    let oninput = move |event: InputEvent| {
+        let value = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+        typed::save(question, &value);
+        text.set(value);
+    };
+    let reveal = move |_: MouseEvent| {
+        typed::save(question, "");
+        lab.reveal_model_answer(given.trim().to_owned());
     };
     html! {
         <article class="ui-card iv-card" aria-label="Open question">
@@ -63,11 +73,11 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
             if attempt.second { <p class="iv-note">{ "You were asked: " }{ filled(&model.question) }</p> }
             <h1 ref={heading} tabindex="-1" class={classes!((question.len() > 60).then_some("is-long"))}>{ filled(question) }</h1>
             if let Some(outcome) = attempt.outcome() {
-                <Comparison model={*model} outcome={outcome.clone()} />
+                <Comparison {model} outcome={outcome.clone()} />
             } else {
                 <label class="iv-field">
                     <span class="ui-label">{ "Your answer" }</span>
-                    <textarea ref={field} rows="6" maxlength="2000" aria-describedby="iv-advice" />
+                    <textarea {value} {oninput} rows="6" maxlength="2000" aria-describedby="iv-advice" />
                 </label>
                 <p class="iv-note" id="iv-advice">{ "Say your answer aloud, as you would in an interview, or type it. Then compare it with the model answer." }</p>
             }

@@ -2,25 +2,18 @@
 
 use std::rc::Rc;
 
-use gloo::timers::callback::Timeout;
-use lab_common::id::NodeId;
 use lab_lessons::{Lesson, StepKind};
 use lab_runtime::{machine::Time, view::Action};
 
 use super::{
-    Lab, State,
+    Lab, Mode, State,
     baseline::{MAX_BLOCKING_MS, check_setting},
     course::Course,
-    draft::Draft,
-    interview::Interview,
-    mystery::Fault,
+    quiz::Quiz,
     run_until::RunTarget,
     what_if::WhatIf,
 };
-use crate::state::{
-    backend::{Backend, Session, Sim, Step},
-    memory::Memory,
-};
+use crate::state::backend::{Backend, Session, Sim, Step};
 
 impl Lab {
     // Playback.
@@ -283,7 +276,7 @@ impl Lab {
         match Sim::session(&Session { cursor: lesson.begins_at, ..session.clone() }) {
             Err(why) => self.notify_error(format!("This run cannot be shown: {why}")),
             Ok(sim) => self.change(|state| {
-                state.what_if = Some(WhatIf::begin(&mut state.backend, sim, run, session.cursor));
+                state.mode = Mode::WhatIf(WhatIf::begin(&mut state.backend, sim, run, session.cursor));
                 state.timeline.invalidate();
                 state.playback.resume(&state.backend);
             }),
@@ -292,24 +285,20 @@ impl Lab {
 
     /// A lesson's summary compares two simulated runs, which the learner can watch. If one is on screen, this switches
     /// back to the learner's own cluster.
-    fn stop_watching(&self) {
-        let what_if = self.0.state.borrow_mut().what_if.take();
-        if let Some(what_if) = what_if {
-            self.change(|state| {
-                state.backend = what_if.end();
-                state.playback.pause();
-                state.timeline.invalidate();
-            });
+    pub(super) fn stop_watching(&self) {
+        if self.read(|state| state.mode.what_if().is_none()) {
+            return;
         }
+        self.change(|state| {
+            if let Mode::WhatIf(what_if) = std::mem::take(&mut state.mode) {
+                state.backend = what_if.end();
+            }
+            state.playback.pause();
+            state.timeline.invalidate();
+        });
     }
 
     // Questions.
-
-    /// Applies `change` to the learner's unfinished answer to the quiz question on screen. Does nothing once the answer
-    /// has been submitted.
-    pub fn draft(&self, change: impl FnOnce(&mut Draft)) {
-        self.change_course(|course| course.edit_draft(change));
-    }
 
     /// Pauses the simulation and shows the lesson's quiz question whose name is in `quiz`. Its answer is computed from
     /// the cluster's current state.
@@ -323,55 +312,16 @@ impl Lab {
         });
     }
 
-    /// Submits the answer. The simulation then plays the outcome before the verdict is shown.
-    pub fn lock_in(&self) {
-        self.stop_watching();
-        self.try_change(|state| {
-            let may_lock = state.interview.as_ref().is_none_or(|interview| interview.may_lock());
-            let Some(course) = state.course.as_mut().filter(|_| may_lock) else { return Ok(()) };
-            let Some((text, right)) = course.lock_in() else { return Ok(()) };
-            if let Some(active) =
-                course.active.as_ref().filter(|_| !state.interview.as_ref().is_some_and(Interview::is_follow_up))
-            {
-                Memory::note_first_answer(course.lesson(), &active.name, right);
-            }
-            match &mut state.interview {
-                Some(interview) => {
-                    interview.answered(course, text, right);
-                    // The search needs the cluster as the question found it, which the demonstration replaces.
-                    course.find_cause(&state.backend);
-                    state.demonstrate()?;
-                }
-                None => {
-                    course.save_position(&state.backend);
-                    // A directed lesson's closing question has no picture, and plays its outcome on request.
-                    if course.director.is_none() {
-                        state.demonstrate()?;
-                    }
-                }
-            }
-            Ok(())
-        });
-        // Finding the event that decided the answer takes a moment, so render the verdict first.
-        let lab = self.clone();
-        Timeout::new(100, move || lab.find_cause()).forget();
-    }
-
-    fn find_cause(&self) {
-        self.change(|state| {
-            if let Some(course) = &mut state.course {
-                course.find_cause(&state.backend);
-            }
-        });
-    }
-
     /// Jumps to the end of the outcome that is being played.
     pub(crate) fn skip_demonstration(&self) {
         if self.read(|state| state.course.as_ref().is_some_and(Course::is_showing_take)) {
             return self.scrub_step(1.0);
         }
         self.change(|state| {
-            state.course.iter().for_each(|course| course.skip_demonstration(&mut state.backend));
+            let of_lesson = state.course.as_ref().and_then(|course| course.demonstration.as_ref());
+            if let Some(demonstration) = of_lesson.or(state.mode.quiz().and_then(Quiz::demonstration)) {
+                state.backend.seek(demonstration.to);
+            }
             state.playback.pause();
             state.timeline.note_jump();
         });
@@ -386,21 +336,5 @@ impl Lab {
             self.switch(branch);
             self.seek(at);
         }
-    }
-
-    // Hidden faults.
-
-    /// Submits the user's guess that `broker` has `fault`, in the "Find the fault" exercise. A correct guess, or a
-    /// second wrong one, reveals the answer and pauses playback.
-    pub fn name_fault(&self, broker: NodeId, fault: Fault) {
-        self.change(|state| {
-            if state.mystery.as_mut().is_none_or(|mystery| mystery.guess(broker, fault)) {
-                if let (Some(quiz), Some(mystery)) = (&mut state.quiz, &state.mystery) {
-                    quiz.view.count_answer(mystery.is_right());
-                }
-                state.timeline.invalidate();
-                state.playback.pause();
-            }
-        });
     }
 }

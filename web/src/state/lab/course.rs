@@ -5,20 +5,17 @@ use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    GoalState, Lesson, Progress, StepKind, Variables,
-    alert::Outcome,
-    cluster_quiz::{self, Posed},
-    directed,
-    interview::Item,
+    GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome, cluster_quiz, directed, interview::Item,
 };
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Learner, ProcessingAnomaly};
 
 use super::{
+    asking::{ActiveQuestion, Phase},
     demonstration::Demonstration,
     directed::{DirectedView, Director},
     moves::Moves,
-    question::{ActiveQuestion, Offered},
+    question::Offered,
     steps::{StepView, Stepper},
 };
 use crate::state::{
@@ -234,9 +231,8 @@ impl Course {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
         match backend.world().filter(|_| item.lesson == cluster_quiz::NAME) {
             Some(world) => {
-                let Posed { question, about, .. } = cluster_quiz::pose_item(&course.lesson, item, world)?;
-                course.active =
-                    Some(ActiveQuestion { about, ..ActiveQuestion::new(backend, &item.quiz, Ok(question)) });
+                let posed = cluster_quiz::pose_item(&course.lesson, item, world)?;
+                course.active = Some(ActiveQuestion::generated(backend, posed, None));
             }
             None => _ = course.ask_by_name(backend, &item.quiz),
         }
@@ -299,7 +295,10 @@ impl Course {
     /// Ends the "Show me" playback of a quiz answer. Returns the (branch index, simulated time) at which the learner's
     /// own run resumes, or `None` if no answer was playing.
     pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
-        self.active.iter_mut().for_each(|active| active.watch = None);
+        if let Some(active) = self.active.as_mut().filter(|active| !active.is_open()) {
+            active.watch = None;
+            active.phase = Phase::Judged;
+        }
         self.demonstration = None;
         self.back_to.take()
     }
@@ -333,7 +332,7 @@ impl Course {
     /// Updates the lesson's progress from the cluster's events since the last call, and checks that the question on
     /// screen still applies. `playing` is whether playback is running.
     pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
-        self.follow_demonstration(backend, view);
+        self.follow_demonstration(view);
         if self.back_to.is_some() {
             return self.observe_demonstration(backend, view);
         }

@@ -1,17 +1,19 @@
-//! Plays the outcome of a question on a branch of its own: after Lock in, before the verdict, and again for "Show me".
+//! Plays the outcome of a question on a branch or a copy: after Lock in, before the verdict, and again for "Show me".
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
     Change, Changes, Inline, Part,
     directed::{Take, picture::Tone},
     inline, interview,
+    quiz::Reveal,
 };
 use lab_runtime::{machine::Time, view::ClusterView};
 
 use super::{
     Callout,
+    asking::{ActiveQuestion, Phase},
     course::{Course, current},
-    question::{ActiveQuestion, perform},
+    question::perform,
 };
 use crate::state::{backend::Backend, model::application::with_labels};
 
@@ -20,8 +22,8 @@ const RUNNING_MS: u64 = 6000;
 const MAX_CHANGES: usize = 4;
 
 pub(super) struct Demonstration {
-    from: Time,
-    to: Time,
+    pub from: Time,
+    pub to: Time,
 
     changes: Changes,
     is_over: bool,
@@ -33,10 +35,43 @@ pub(crate) struct Watch {
     /// The changes up to the playback position.
     pub changes: Vec<Change>,
     pub percent: u64,
-    pub is_over: bool,
 }
 
 impl Demonstration {
+    /// Performs `reveal` on `backend`. With `has_motion`, that is then rewound for playing.
+    pub(super) fn perform(
+        backend: &mut Backend,
+        mut reveal: Reveal,
+        about: Option<TopicPartition>,
+        has_motion: bool,
+    ) -> Result<Self, String> {
+        reveal.take_premise().map_or(Ok(()), |premise| perform(backend, &premise))?;
+        let from = backend.now();
+        let seen = backend.event_count();
+        perform(backend, &reveal)?;
+
+        let mut changes = Changes::since(from, about);
+        changes.observe(&backend.events_since(seen));
+        let to = backend.now();
+        if has_motion {
+            backend.seek(from);
+        }
+        Ok(Self { from, to, changes, is_over: false })
+    }
+
+    /// Withholds the verdict of `active` until the cluster has reached the outcome, and the picture no longer `is_moving`.
+    /// Returns `false` if that had happened before.
+    pub(super) fn follow(&mut self, active: &mut ActiveQuestion, view: &ClusterView, is_moving: bool) -> bool {
+        if self.is_over {
+            return false;
+        }
+        self.is_over = view.at >= self.to && !is_moving;
+        let percent = 100 * view.at.ms_since(self.from) / self.to.ms_since(self.from).max(1);
+        active.watch = Some(Watch { changes: self.changes.list(view, MAX_CHANGES), percent });
+        active.phase = if self.is_over { Phase::Judged } else { Phase::Playing };
+        true
+    }
+
     pub(super) fn of_take(take: &Take, about: Option<TopicPartition>) -> Self {
         let mut changes = Changes::since(take.starts_at(), about);
         changes.observe(take.ending.world.events_since(take.premise.progress.evidence.seen() as usize));
@@ -45,20 +80,15 @@ impl Demonstration {
 }
 
 impl ActiveQuestion {
-    /// Whether the answer is locked in, and its verdict waits for the simulation.
-    pub(crate) fn is_watching(&self) -> bool {
-        self.watch.as_ref().is_some_and(|watch| !watch.is_over)
-    }
-
     /// Whether the answer is locked in, and there is an outcome to play.
     pub(crate) fn has_outcome(&self) -> bool {
         let reveal = self.question.as_ref().ok().map(|question| &question.reveal);
-        self.locked && self.instead.is_none() && reveal.is_some_and(|it| !it.actions.is_empty() || it.then_ms > 0)
+        !self.is_open() && self.instead.is_none() && reveal.is_some_and(|it| !it.actions.is_empty() || it.then_ms > 0)
     }
 
     /// Returns the numbered evidence for the verdict. Without sentences of its own, a question lists the events.
     pub(crate) fn evidence(&self) -> Vec<(String, Option<Part>)> {
-        let (Ok(question), Some(watch)) = (&self.question, self.watch.as_ref().filter(|it| it.is_over)) else {
+        let (Ok(question), Some(watch)) = (&self.question, self.watch.as_ref().filter(|_| self.is_judged())) else {
             return Vec::new();
         };
         if question.evidence.is_empty() {
@@ -78,7 +108,7 @@ impl ActiveQuestion {
         };
         let callouts: Vec<Callout> = self.evidence().into_iter().map(callout).collect();
         // Until the question is answered, a callout on its premise could give the answer away.
-        (!callouts.is_empty() || !self.locked).then_some(callouts)
+        (!callouts.is_empty() || self.is_open()).then_some(callouts)
     }
 }
 
@@ -89,8 +119,8 @@ impl Course {
         let Some(ActiveQuestion { question: Ok(question), of, instead: None, about, .. }) = &self.active else {
             return Ok(false);
         };
-        let (mut reveal, about) =
-            (question.reveal.clone(), about.clone().or_else(|| self.progress.about(&self.lesson)));
+        let reveal = question.reveal.clone();
+        let about = about.clone().or_else(|| self.progress.about(&self.lesson));
         if reveal.actions.is_empty() && reveal.then_ms == 0 {
             return Ok(false);
         }
@@ -101,15 +131,7 @@ impl Course {
         backend.seek(of.at);
         backend.fork()?;
         self.back_to.get_or_insert(here);
-        reveal.take_premise().map_or(Ok(()), |premise| perform(backend, &premise))?;
-        let (from, seen) = (backend.now(), backend.event_count());
-        perform(backend, &reveal)?;
-        let mut changes = Changes::since(from, about);
-        changes.observe(&backend.events_since(seen));
-        self.demonstration = Some(Demonstration { from, to: backend.now(), changes, is_over: false });
-        if has_motion {
-            backend.seek(from);
-        }
+        self.demonstration = Some(Demonstration::perform(backend, reveal, about, has_motion)?);
         Ok(true)
     }
 
@@ -128,21 +150,12 @@ impl Course {
         backend.now() == it.to
     }
 
-    pub(super) fn skip_demonstration(&self, backend: &mut Backend) {
-        self.demonstration.iter().for_each(|it| backend.seek(it.to));
-    }
-
-    pub(super) fn follow_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
+    pub(super) fn follow_demonstration(&mut self, view: &ClusterView) {
         let is_moving = self.is_showing_take() && self.is_in_reel();
         let (Some(it), Some(active)) = (&mut self.demonstration, &mut self.active) else { return };
-        if !it.is_over {
-            it.is_over = backend.now() >= it.to && !is_moving;
-            let percent = 100 * backend.now().ms_since(it.from) / it.to.ms_since(it.from).max(1);
-            let mut changes = it.changes.list(view, MAX_CHANGES);
-            for change in &mut changes {
-                change.text = with_labels(&change.text, view, &self.lesson);
-            }
-            active.watch = Some(Watch { changes, percent, is_over: it.is_over });
+        let has_advanced = it.follow(active, view, is_moving);
+        for change in active.watch.iter_mut().filter(|_| has_advanced).flat_map(|watch| &mut watch.changes) {
+            change.text = with_labels(&change.text, view, &self.lesson);
         }
     }
 

@@ -35,6 +35,14 @@ impl Lab {
         diagnosis
     }
 
+    /// Diagnoses the cluster as it is now. The picture of a real cluster trails that.
+    pub(super) fn present_diagnosis(&self) -> Diagnosis {
+        let view = Rc::new(self.view());
+        let snapshot = Snapshot { now: view.at, view, ..Snapshot::clone(&self.snapshot()) };
+        let focus = self.0.diagnosed.borrow().as_ref().map(|it| it.focus.clone()).unwrap_or_default();
+        Diagnosis::clone(&self.diagnosis(&snapshot, &focus))
+    }
+
     pub(crate) fn next_moves(&self, snapshot: &Snapshot, ui: &Ui) -> Vec<Move> {
         let diagnosis = self.diagnosis(snapshot, &ui.partition);
         self.with_evidence(snapshot, |evidence| {

@@ -4,6 +4,7 @@
 mod closing;
 mod live;
 mod playing;
+mod prediction;
 mod tries;
 
 use std::{cell::OnceCell, rc::Rc};
@@ -19,7 +20,7 @@ use lab_sim::goal::Value;
 pub(crate) use self::tries::Try;
 use self::{live::LiveEnding, playing::Position, tries::FreeStep};
 use super::{
-    Lab, State,
+    ActiveQuestion, Lab, State,
     course::{Course, current},
     steps::StepPhase,
 };
@@ -30,8 +31,7 @@ pub(super) struct Director {
     /// The steps that have been simulated on the learner's own cluster, in order.
     pub(super) takes: Vec<Rc<Take>>,
     shown: Option<Shown>,
-    /// The option that is selected, but not locked in.
-    choice: Option<String>,
+    pub(super) prediction: Option<ActiveQuestion>,
     /// The knobs and tries of each free step, by its index.
     free: SortedMap<usize, FreeStep>,
     /// The tries in the form in which they are stored, including those of steps that have not been opened again.
@@ -78,8 +78,7 @@ pub(crate) struct DirectedView {
     pub variables: Variables,
     /// What the step ended with, once it has.
     pub outcome: Option<Outcome>,
-    pub choice: Option<String>,
-    pub is_locked: bool,
+    pub prediction: Option<ActiveQuestion>,
     /// The times of the premise and the ending. A live cluster has none.
     pub span: Option<(Time, Time)>,
     pub knobs: Vec<Value>,
@@ -135,28 +134,21 @@ impl Course {
         self.shown().map(|shown| (shown.take.starts_at(), shown.take.ends_at()))
     }
 
-    /// Returns the key under which the learner's answers hold this step's prediction.
-    fn prediction_key(&self) -> String {
-        format!("step.{}", self.lesson.steps[self.progress.step].name)
-    }
-
-    fn locked_choice(&self) -> Option<&String> {
-        self.progress.evidence.learner.answers.get(&self.prediction_key()).map(|(choice, _)| choice)
-    }
-
     /// Whether the step may start, which a prediction may only once it is locked in.
     fn may_start(&self) -> bool {
-        self.direction().is_some_and(|direction| !direction.is_prediction() || self.locked_choice().is_some())
+        let prediction = self.director.as_ref().and_then(|director| director.prediction.as_ref());
+        self.direction()
+            .is_some_and(|direction| !direction.is_prediction() || prediction.is_some_and(|it| !it.is_open()))
     }
 
     /// Opens the current step. `left_at` is the time at which the learner left it on an earlier visit.
     pub(super) fn direct(&mut self, backend: &mut Backend, left_at: Option<Time>) -> Result<(), String> {
         let step = self.progress.step;
         let lesson = self.lesson.clone();
+        self.director.iter_mut().for_each(Director::close_prediction);
         let (Some(director), Some(direction)) = (&mut self.director, directed::of(&lesson.steps[step])) else {
             return Ok(());
         };
-        director.choice = None;
         if backend.world().is_none() {
             return Ok(());
         }
@@ -251,8 +243,7 @@ impl Course {
         if let Some(outcome) = view.outcome.as_ref().filter(|_| view.is_borrowed) {
             view.variables = outcome.variables.clone();
         }
-        view.is_locked = self.locked_choice().is_some();
-        view.choice = self.locked_choice().or(director.choice.as_ref()).cloned();
+        view.prediction.clone_from(&director.prediction);
         if let Some(FreeStep { knobs, tries }) = director.free.get(&self.progress.step) {
             view.knobs.clone_from(knobs);
             view.tries.clone_from(tries);
@@ -294,6 +285,11 @@ impl Shown {
 }
 
 impl DirectedView {
+    /// Whether the step waits for a prediction.
+    pub(crate) fn is_predicting(&self) -> bool {
+        self.prediction.as_ref().is_some_and(ActiveQuestion::is_open)
+    }
+
     fn of(picture: Picture, phase: StepPhase, plan: &Plan, course: &Course) -> Self {
         let copy = Rc::new(picture.clone());
         Self {
@@ -308,8 +304,7 @@ impl DirectedView {
             control: plan.control(&course.lesson),
             variables: plan.opening.variables.clone(),
             outcome: None,
-            choice: None,
-            is_locked: false,
+            prediction: None,
             span: None,
             knobs: Vec::new(),
             tries: Vec::new(),
@@ -334,19 +329,6 @@ impl State {
 }
 
 impl Lab {
-    /// Selects an option of the step's prediction.
-    pub(crate) fn choose(&self, option: &str) {
-        self.change_course(|course| course.director.iter_mut().for_each(|it| it.choice = Some(option.into())));
-    }
-
-    pub(crate) fn lock_in_choice(&self) {
-        self.change_course(|course| {
-            let Some(choice) = course.director.as_mut().and_then(|director| director.choice.take()) else { return };
-            let is_right = course.shown().is_some_and(|shown| shown.take.outcome.holding.contains(&choice));
-            course.progress.answered(&course.prediction_key(), &choice, is_right);
-        });
-    }
-
     /// Starts the step, or plays it again.
     pub(crate) fn perform_step(&self) {
         if self.is_live() {

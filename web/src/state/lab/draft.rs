@@ -2,6 +2,8 @@
 
 use lab_lessons::{Kind, Reply, quiz::Question};
 
+use crate::state::typed;
+
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Draft {
     /// Indexes of the chosen options. For an ordering question, all options in the learner's order.
@@ -14,11 +16,11 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// Creates an empty answer to `question`. For an ordering question, it starts with the options in their listed
-    /// order.
+    /// Begins an answer to `question`, with any text that was typed before a reload. For an ordering question, it starts
+    /// with the options in their listed order.
     pub(super) fn new(question: &Question) -> Self {
         let chosen = if question.kind == Kind::Order { (0..question.options.len()).collect() } else { Vec::new() };
-        Self { chosen, ..Self::default() }
+        Self { chosen, typed: typed::load(&question.stem), is_submitted: false }
     }
 
     /// Returns the learner's input as an answer to a question of the given `kind`, or `None` if the input is

@@ -92,7 +92,7 @@ impl State {
 
     /// Begins another film if the cluster is of another kind now, or a lesson plays at another rate.
     pub(super) fn choose_film(&mut self) {
-        let course = self.course.as_ref().filter(|_| self.what_if.is_none());
+        let course = self.course.as_ref().filter(|_| self.mode.what_if().is_none());
         let rate = course.map_or(1, |course| course.demonstration_rate().unwrap_or(course.scene_step().speed));
         let source = if self.is_real() { Source::Real } else { Source::Simulated { rate } };
         if source != self.timeline.player.source() {
@@ -165,7 +165,7 @@ impl State {
     /// Runs the lesson step's actions that are due, then advances playback by one animation frame, `elapsed_ms` of real
     /// time. If an action fails, still advances and then returns the error.
     fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
-        let take = self.course.as_mut().filter(|_| self.what_if.is_none());
+        let take = self.course.as_mut().filter(|_| self.mode.what_if().is_none());
         if let Some(continues) = take.and_then(|it| it.play_take(&mut self.backend, elapsed_ms * self.playback.speed()))
         {
             self.playback.set_playing(continues);
@@ -173,10 +173,10 @@ impl State {
         }
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
-        let is_hidden = |event: &Event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event));
+        let is_hidden = |event: &Event| self.mode.secret().is_some_and(|mystery| mystery.hides(event));
         self.timeline.player.advance(&mut self.backend, elapsed_ms, self.playback.speed(), &is_hidden);
         self.playback.follow_end(&mut self.backend);
-        if self.what_if.as_ref().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
+        if self.mode.what_if().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
             self.playback.pause();
         }
         if let Some(course) = self.course.as_mut().filter(|course| course.demonstration.is_some()) {

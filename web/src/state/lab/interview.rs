@@ -20,7 +20,7 @@ use crate::{
     state::{
         backend::{Backend, Sim},
         library,
-        memory::{Answer, Clock, InterviewAttempt, Memory, Outcome},
+        memory::{Answer, Clock, InterviewAttempt, Memory, Origin, Outcome, Scoring},
     },
 };
 
@@ -326,18 +326,25 @@ impl Interview {
     }
 
     /// Records the learner's answer to the current simulation-based question. `given` is the answer's text, and `right`
-    /// is whether it is correct.
-    pub fn answered(&mut self, course: &Course, given: String, right: bool) {
-        let (Some(item), Some(outcome)) = (self.attempt.item(), computed_outcome(&self.attempt, course)) else {
-            return;
+    /// is whether it is correct. Returns the entry for the review.
+    pub fn answered(&mut self, course: &Course, given: String, right: bool) -> Option<Answer> {
+        let item = self.attempt.item()?.clone();
+        let outcome = computed_outcome(&self.attempt, course)?;
+        let sure = self.sure.unwrap_or_default();
+        let answer = Answer {
+            concept: item.concept.clone(),
+            level: item.level.clone(),
+            follow: item.says.is_some(),
+            sure,
+            scoring: if outcome.is_in_own_words { Scoring::SelfAssessed } else { Scoring::Marked },
+            origin: Some(Origin::Item(item)),
+            ..course.active.as_ref()?.note.clone()?
         };
-        let Item { lesson, quiz, concept, level, says, .. } = item.clone();
-        let (at_ms, follow, sure) = (js_sys::Date::now(), says.is_some(), self.sure.unwrap_or_default());
-        let answer = Answer { at_ms, lesson, quiz, concept, level, follow, right, sure, ..Answer::default() };
-        Memory::answered(answer.clone());
-        self.attempt.answers.push(answer);
+
+        self.attempt.answers.push(answer.clone());
         self.attempt.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
         self.save();
+        Some(answer)
     }
 
     /// Returns the model answer of the current question, or `None` unless it is an open-ended (self-scored) question.

@@ -3,6 +3,7 @@
 //! Each feature, such as playback or an interview, is a struct in its own module. [`State`] composes the features, and
 //! [`Lab`] routes commands to them in `commands.rs`.
 
+mod asking;
 mod autosave;
 mod baseline;
 mod clip;
@@ -16,6 +17,7 @@ mod frames;
 mod interview;
 mod link;
 mod listeners;
+mod mode;
 mod monitor;
 mod moves;
 mod mystery;
@@ -48,27 +50,18 @@ use lab_runtime::{
 use lab_sim::goal::ProcessingAnomaly;
 use yew::Callback;
 
-use self::{
-    autosave::Autosave,
-    baseline::BaselineCache,
-    course::{Course, PendingLesson},
-    interview::Interview,
-    listeners::Listeners,
-    requests::Requests,
-    time::Playback,
-    timeline::Timeline,
-    what_if::WhatIf,
-};
 pub use self::{
+    asking::ActiveQuestion,
     baseline::Baseline,
     course::CourseView,
     interview::{InterviewView, Place, StepScene},
-    mystery::{Fault, Mystery},
-    question::{ActiveQuestion, Offered, QuestionDelay},
+    mystery::Fault,
+    question::{Offered, QuestionDelay},
     replay::replay,
     run_until::is_wait,
 };
 pub(crate) use self::{
+    asking::Phase,
     clip::{Span, usual_span},
     course::AlertTest,
     directed::{DirectedView, Try},
@@ -78,6 +71,18 @@ pub(crate) use self::{
     player::Playhead,
     quiz::{QuizStage, QuizView},
     steps::StepPhase,
+};
+use self::{
+    autosave::Autosave,
+    baseline::BaselineCache,
+    course::{Course, PendingLesson},
+    interview::Interview,
+    listeners::Listeners,
+    mode::Mode,
+    requests::Requests,
+    time::Playback,
+    timeline::Timeline,
+    what_if::WhatIf,
 };
 use crate::state::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
@@ -144,15 +149,27 @@ pub struct Snapshot {
     pub anomalies: Rc<[ProcessingAnomaly]>,
     /// The state of the current practice interview, or `None` outside an interview.
     pub interview: Option<Rc<InterviewView>>,
-    /// The injected fault that the user has to identify in the "Find the fault" exercise, if one has been injected.
-    pub mystery: Option<Mystery>,
     pub(crate) quiz: Option<Rc<QuizView>>,
 }
 
 impl Snapshot {
     /// Whether the learner has yet to name a fault that the view masks.
     pub(crate) fn hides_fault(&self) -> bool {
-        self.mystery.as_ref().is_some_and(Mystery::is_secret)
+        self.open_question().is_some_and(ActiveQuestion::is_hidden_fault)
+    }
+
+    /// Whether the learner has to interpret the cluster's state, so that the page shows only the evidence.
+    pub(crate) fn hides_diagnosis(&self) -> bool {
+        self.open_question().is_some_and(|active| active.is_generated)
+    }
+
+    /// Returns the unanswered question of a quiz or an interview.
+    fn open_question(&self) -> Option<&ActiveQuestion> {
+        let active = match self.interview.as_ref().map(|interview| &interview.place) {
+            Some(Place::Asking { active, .. }) => &**active,
+            _ => self.quiz.as_ref()?.stage.question()?,
+        };
+        active.is_open().then_some(active)
     }
 
     /// Whether the learner has to diagnose the cluster from a dashboard, so that nothing else may describe it.
@@ -171,12 +188,7 @@ struct State {
     baseline: BaselineCache,
     course: Option<Course>,
     pending_lesson: PendingLesson,
-    what_if: Option<WhatIf>,
-    /// The practice interview in progress, if any. While it asks a question from a lesson's quiz, that lesson and
-    /// question are stored in `course`.
-    interview: Option<Interview>,
-    mystery: Option<Mystery>,
-    quiz: Option<quiz::Quiz>,
+    mode: Mode,
     autosave: Option<Autosave>,
     redraws: frames::Redraws,
 }
@@ -191,10 +203,7 @@ impl State {
             baseline: BaselineCache::default(),
             course: None,
             pending_lesson: PendingLesson::default(),
-            what_if: None,
-            interview: None,
-            mystery: None,
-            quiz: None,
+            mode: Mode::Own,
             autosave: None,
             redraws: frames::Redraws::default(),
         }
@@ -205,9 +214,9 @@ impl State {
     fn update(&mut self) -> ClusterView {
         self.playback.stop_if_halted(&self.backend);
         self.choose_film();
-        self.timeline.update(&self.backend, |event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
+        self.timeline.update(&self.backend, |event| self.mode.secret().is_some_and(|mystery| mystery.hides(event)));
         let mut view = self.backend.view();
-        if let Some(mystery) = &self.mystery {
+        if let Some(mystery) = self.mode.secret() {
             mystery.mask(&mut view);
         }
         // The home page has no group, and so does not load this code.
@@ -216,7 +225,7 @@ impl State {
             self.timeline.monitor.get_mut().lag.observe(&view);
         }
         self.follow_lesson(&view);
-        let is_sandbox = self.course.is_none() && self.interview.is_none() && !self.shows_copy();
+        let is_sandbox = self.course.is_none() && self.mode.interview().is_none() && !self.shows_copy();
         if let Some(autosave) = &mut self.autosave {
             autosave.save(&self.backend, &self.playback, is_sandbox);
         }
@@ -230,7 +239,7 @@ impl State {
         let now = if self.is_delayed() { view.at } else { self.backend.now() };
         let playing = self.playback.is_playing();
         let typed = self.requests.command(&self.backend);
-        let interview = self.interview.as_ref().map(|interview| Rc::new(interview.view(self.course.as_ref())));
+        let interview = self.mode.interview().map(|interview| Rc::new(interview.view(self.course.as_ref())));
         let course =
             self.course.as_ref().filter(|_| interview.is_none()).map(|course| Rc::new(course.view(&self.backend)));
         let incident = self.course.as_ref().map(Course::lesson).filter(|lesson| lesson.boss);
@@ -250,7 +259,7 @@ impl State {
             pace: self.pace_label(&frame),
             frame,
             is_animated: self.is_animated(),
-            watching: self.what_if.as_ref().map(WhatIf::run),
+            watching: self.mode.what_if().map(WhatIf::run),
             background: self.timeline.shows_background(),
             history_version: history.version,
             position: (history.until(now).len(), history.all().len()),
@@ -267,15 +276,14 @@ impl State {
             course,
             anomalies: self.course.as_ref().map(Course::anomalies).unwrap_or_default(),
             interview,
-            mystery: self.mystery.clone(),
-            quiz: self.quiz.as_ref().map(|quiz| Rc::new(quiz.view.clone())),
+            quiz: self.mode.quiz().map(|quiz| Rc::new(quiz.view(&self.backend))),
         }
     }
 
     /// Returns the timeline's branches for display, each named after the action that started it. Client ids are
     /// replaced with names. The action is hidden while it could give away the answer to "Find the fault".
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
-        let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
+        let is_secret = self.mode.secret().is_some();
         self.backend.named_branches(&|action| (!is_secret).then(|| super::backend::action_label(view, action)))
     }
 
@@ -293,7 +301,7 @@ impl State {
         if !only_reads {
             self.interrupt_quiz();
         }
-        if let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none() && !only_reads) {
+        if let Some(course) = self.course.as_mut().filter(|_| self.mode.what_if().is_none() && !only_reads) {
             course.note_action(action, self.backend.now(), seen);
         }
     }
@@ -327,7 +335,7 @@ impl State {
     fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
         while let Some(next) =
-            self.course.as_mut().filter(|_| self.what_if.is_none()).and_then(|course| course.next_action(now))
+            self.course.as_mut().filter(|_| self.mode.what_if().is_none()).and_then(|course| course.next_action(now))
         {
             let (action, is_optional) = next?;
             let result = self.perform(&action);
@@ -346,11 +354,12 @@ impl State {
     /// lesson.
     fn follow_lesson(&mut self, view: &ClusterView) {
         let is_flying = self.timeline.player.playhead.frame().travelling().next().is_some();
-        let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };
+        let Some(course) = self.course.as_mut().filter(|_| self.mode.what_if().is_none()) else { return };
         course.observe(&self.backend, view, self.playback.is_playing());
         let is_complete = course.complete_step(&self.backend, self.playback.is_playing(), is_flying);
         course.follow_direction(&self.backend);
-        let is_follow_up = self.interview.as_ref().is_some_and(Interview::performs_step);
+        course.follow_prediction(&self.backend);
+        let is_follow_up = self.mode.interview().is_some_and(Interview::performs_step);
         let is_complete = is_complete && !(is_follow_up && course.perform_effect(&self.backend));
         if (course.review(&self.backend) || is_complete) && !self.playback.is_fast_forwarding() {
             self.playback.pause();
@@ -365,6 +374,7 @@ impl State {
     fn begin_live_lesson(&mut self) -> Result<(), String> {
         if let Some(course) = self.pending_lesson.try_begin(&self.backend)? {
             self.course = Some(course);
+            self.mode = Mode::Own;
         }
         Ok(())
     }
@@ -372,7 +382,7 @@ impl State {
     /// Opens the current question of the practice job interview. If the question is computed from a simulation, that
     /// simulation replaces the cluster on screen.
     fn open_interview_turn(&mut self) {
-        let Some(interview) = &mut self.interview else { return };
+        let Some(interview) = self.mode.interview_mut() else { return };
         self.course = None;
         self.playback.pause();
         if let Some((backend, course)) = interview.open_turn() {

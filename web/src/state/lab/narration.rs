@@ -10,7 +10,7 @@ use lab_picture::{
 };
 use lab_runtime::machine::Time;
 
-use super::{Lab, QuizStage, Snapshot};
+use super::{Lab, Snapshot};
 use crate::state::model::application::with_labels;
 
 /// The time for which the result of a vote stays in the quorum's scene.
@@ -65,9 +65,14 @@ impl Lab {
         let since = snapshot.acts_from.max(snapshot.from);
 
         let mut narratives = self.diagnosis(snapshot, focus).narratives.clone();
-        if snapshot.quiz.as_ref().is_some_and(|quiz| quiz.stage == QuizStage::Open) {
-            // A step without an event explains a wait or a harm, which may be the answer.
-            narratives.iter_mut().for_each(|narrative| narrative.steps.retain(|step| step.event.is_some()));
+        if snapshot.hides_diagnosis() {
+            // What was done to the cluster is evidence, but what followed from it may be the answer.
+            let is_action =
+                |step: &Step| step.event.and_then(|id| self.event(id)).is_some_and(|it| it.kind.is_action());
+            for narrative in &mut narratives {
+                narrative.steps.truncate(1);
+                narrative.steps.retain(is_action);
+            }
         }
         // In an incident, a harm that no action or event has led to is for the learner to find.
         let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
@@ -84,10 +89,7 @@ impl Lab {
             }
         }
 
-        let hidden_at = snapshot.mystery.as_ref().map(|mystery| mystery.at);
-        let is_staged = |step: &Step| {
-            Some(step.at) == hidden_at || snapshot.quiz.as_ref().is_some_and(|quiz| quiz.staged.contains(&step.at))
-        };
+        let is_staged = |step: &Step| snapshot.quiz.as_ref().is_some_and(|quiz| quiz.staged.contains(&step.at));
         for opening in narratives.iter_mut().map(|it| &mut it.steps[0]).filter(|it| is_staged(it)) {
             opening.text = opening.text.replacen("You ", "The lab ", 1);
         }

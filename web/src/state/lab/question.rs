@@ -1,48 +1,25 @@
-//! The question on screen. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
+//! A lesson's question. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
 //! cluster changes anyway, the question is withdrawn and can be asked again.
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    Template,
+    StepKind, Template,
     cause::cause,
-    cluster_quiz,
-    quiz::{Question, QuestionError, Reveal},
+    quiz::{QuestionError, Reveal},
 };
 use lab_runtime::machine::Time;
 
 use super::{
+    State,
+    asking::{ActiveQuestion, Phase, blank_note},
     course::{Course, current},
-    demonstration::Watch,
     draft::Draft,
+    interview::Interview,
 };
-use crate::state::backend::{Backend, StandInNote};
-
-/// The quiz question on screen and the learner's answer so far.
-#[derive(Clone, PartialEq)]
-pub struct ActiveQuestion {
-    /// The name of the lesson's quiz template from which the question was computed.
-    pub name: String,
-    /// The question, or the reason why it cannot be asked now.
-    pub question: Result<Question, QuestionDelay>,
-    pub draft: Draft,
-    pub locked: bool,
-    /// The follow-up to a correct answer: "which event decided the outcome?" `None` if there is no follow-up, or it has
-    /// not been computed yet.
-    pub cause: Option<Question>,
-    /// The note shown when the lesson runs on a live (real) cluster. It tells the learner that the question's answer
-    /// was computed on a simulated cluster instead. `None` if the lesson itself runs on a simulation.
-    pub instead: Option<StandInNote>,
-    /// The partition that the question mentions.
-    pub about: Option<TopicPartition>,
-    /// The point in the cluster's history at which the question was asked. It is used to detect whether the cluster has
-    /// changed since. The simulation that demonstrates the answer also starts from this point.
-    pub of: HistoryPoint,
-    /// Whether the actions that set up the question have been performed, so that the cluster on screen is in the
-    /// situation that the question's text assumes.
-    pub has_premise: bool,
-    /// The progress of the simulation that shows the outcome, while that is on screen.
-    pub(crate) watch: Option<Watch>,
-}
+use crate::state::{
+    backend::Backend,
+    memory::{Memory, Scoring},
+};
 
 /// The reason why a quiz question is postponed. For example, playback is running, or the cluster has changed since the
 /// question was asked.
@@ -83,30 +60,8 @@ pub struct HistoryPoint {
 }
 
 impl HistoryPoint {
-    fn of(backend: &Backend) -> Self {
+    pub(super) fn of(backend: &Backend) -> Self {
         Self { branch: current(backend), at: backend.now(), events: backend.event_count() }
-    }
-}
-
-impl ActiveQuestion {
-    pub(super) fn new(backend: &Backend, name: &str, question: Result<Question, QuestionDelay>) -> Self {
-        Self {
-            name: name.into(),
-            draft: question.as_ref().map(Draft::new).unwrap_or_default(),
-            about: question.as_ref().ok().and_then(|question| subject(backend, &question.stem)),
-            question,
-            locked: false,
-            cause: None,
-            instead: None,
-            of: HistoryPoint::of(backend),
-            has_premise: false,
-            watch: None,
-        }
-    }
-
-    pub fn is_right(&self) -> bool {
-        let Ok(question) = &self.question else { return false };
-        self.draft.reply(question.kind).is_some_and(|reply| question.is_right(&reply))
     }
 }
 
@@ -132,7 +87,15 @@ impl Course {
                 (Err(QuestionDelay { why: why.into(), over: true, again: None }), None)
             }
         };
-        self.active = Some(ActiveQuestion { instead, ..ActiveQuestion::new(backend, &template.name, question) });
+
+        let mut note = question.as_ref().map(|it| blank_note(&self.lesson.name, it)).unwrap_or_default();
+        note.quiz.clone_from(&template.name);
+        // A lesson without directed steps asks for a prediction first, and explains afterwards.
+        if self.director.is_none() && !self.lesson.boss && matches!(self.kind(), Some(StepKind::Predict(_))) {
+            note.scoring = Scoring::Untaught;
+        }
+        let about = question.as_ref().ok().and_then(|question| subject(backend, &question.stem));
+        self.active = Some(ActiveQuestion { instead, about, ..ActiveQuestion::pose(backend, question, note) });
     }
 
     /// Runs the actions that put the cluster into the situation that the current question assumes (its premise). Does
@@ -149,7 +112,7 @@ impl Course {
     /// Hides the unanswered quiz question while the simulation is playing, and recomputes it at the next pause. If the
     /// cluster changes while paused, shows a notice until the learner requests the question again.
     pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
-        let Some(active) = self.active.as_mut().filter(|active| !active.locked && active.instead.is_none()) else {
+        let Some(active) = self.active.as_mut().filter(|active| active.is_open() && active.instead.is_none()) else {
             return;
         };
         match &mut active.question {
@@ -218,41 +181,53 @@ impl Course {
         true
     }
 
-    /// Applies `edit` to the learner's unfinished answer to the quiz question on screen. Does nothing once the answer
-    /// has been submitted.
-    pub(super) fn edit_draft(&mut self, edit: impl FnOnce(&mut Draft)) {
-        if let Some(active) = self.active.as_mut().filter(|active| !active.locked) {
-            edit(&mut active.draft);
-        }
-    }
-
-    /// Submits the learner's answer as final. Returns (answer text, whether it is correct), or `None` if the answer is
-    /// incomplete or already submitted.
-    pub(super) fn lock_in(&mut self) -> Option<(String, bool)> {
-        let active = self.active.as_mut().filter(|active| !active.locked)?;
-        let question = active.question.as_ref().ok()?;
-        let text = active.draft.text(question)?;
-        let right = active.is_right();
-        active.locked = true;
-        self.progress.answered(&active.name, &text, right);
-        Some((text, right))
-    }
-
     /// Prepares the bonus question that follows a correct quiz answer: which event decided the outcome? Stores it in
     /// `ActiveQuestion::cause`. Does nothing if the cluster has changed since the quiz question was asked.
     pub(super) fn find_cause(&mut self, backend: &Backend) {
         let seed = self.seed(backend);
         let facts = self.progress.variables(&self.lesson);
-        let Some(active) = self.active.as_mut().filter(|active| active.locked && active.cause.is_none()) else {
+        let Some(active) = self.active.as_mut().filter(|active| !active.is_open() && active.cause.is_none()) else {
             return;
         };
         let Some(template) = self.lesson.quiz(&active.name).filter(|_| active.is_right()) else { return };
         // The search replays the question's lines, so it needs the cluster that they started from.
-        if active.of == HistoryPoint::of(backend) && !active.has_premise && self.lesson.name != cluster_quiz::NAME {
+        if active.of == HistoryPoint::of(backend) && !active.has_premise && !active.is_generated {
             let evidence = &self.progress.evidence;
             let find = |world| cause(&self.lesson, template, &facts, evidence, world, seed);
             active.cause = backend.world().and_then(find);
         }
+    }
+}
+
+impl State {
+    /// Notes the answer that has just been locked in, whose text is `given`, and plays its outcome. A step's prediction
+    /// waits for its step instead.
+    pub(super) fn play_lesson_answer(&mut self, given: String) -> Result<(), String> {
+        let Some(course) = &mut self.course else { return Ok(()) };
+        let Some(active) = &course.active else { return Ok(()) };
+        let is_right = active.is_right();
+        course.progress.answered(&active.name, &given, is_right);
+        if !self.mode.interview().is_some_and(Interview::is_follow_up) {
+            Memory::note_first_answer(&course.lesson, &active.name, is_right);
+        }
+
+        let mut note = active.note.clone();
+        match self.mode.interview_mut() {
+            Some(interview) => {
+                note = interview.answered(course, given, is_right);
+                // The search needs the cluster as the question found it, which the demonstration replaces.
+                course.find_cause(&self.backend);
+            }
+            None => course.save_position(&self.backend),
+        }
+        if let Some(active) = &mut course.active {
+            active.note = note;
+            active.record();
+            active.phase = Phase::Judged;
+        }
+
+        // A directed lesson's closing question has no picture, and plays its outcome on request.
+        if course.director.is_none() { self.demonstrate() } else { Ok(()) }
     }
 }
 

@@ -1,99 +1,152 @@
 //! "Quiz me": questions about the cluster on screen. A verdict plays on a copy of the simulation, which replaces the
 //! learner's own only on request. On a real cluster, the learner performs a prediction's fault, and its events decide.
 
-use std::{cell::Cell, ops::Range, rc::Rc};
+mod commands;
 
-use lab_common::id::TopicPartition;
+use std::{ops::Range, rc::Rc};
+
+use lab_common::id::NodeId;
 use lab_lessons::{
-    Entry, Lesson,
-    cluster_quiz::{self, Cluster, Posed, Status, Target, Trial, Wishes},
-    quiz::Question,
+    Lesson,
+    cluster_quiz::{self, Cluster, History, Preferences, Status, Trial},
 };
 use lab_runtime::{
     machine::Time,
-    view::{Action, ClusterView, ProcessState},
+    view::{Action, ClusterView},
 };
 
-use super::{Lab, Mystery, State, question::perform};
-use crate::{
-    base::luck,
-    state::{
-        backend::{Ability, Backend},
-        library,
-        memory::{Answer, Memory},
-        model,
-        settings::less_motion,
-    },
+use super::{
+    Mode, State,
+    asking::{ActiveQuestion, Phase},
+    demonstration::Demonstration,
+    mystery::Mystery,
+    question::HistoryPoint,
+};
+use crate::state::{
+    backend::{Ability, Backend},
+    memory::{Answer, Origin},
+    settings::less_motion,
 };
 
-/// On a healthy simulation, one question in this many is to find a hidden fault.
-const HIDDEN_FAULT_EVERY: usize = 6;
-/// The time in which the page shows that it is working, before a fork blocks it.
-const PAINT_MS: u32 = 20;
-
-thread_local! {
-    /// Whether the next Sandbox or live cluster opens with a question.
-    static IS_WANTED: Cell<bool> = const { Cell::new(false) };
-}
+const CHANGED: &str = "The cluster has changed since this question.";
 
 #[derive(Default)]
 pub(super) struct Quiz {
-    pub view: QuizView,
-    bank: Option<Rc<Lesson>>,
-    /// The kinds of the questions so far.
-    recent: Vec<String>,
+    stage: QuizStage,
+    proof: Proof,
+    /// The name of the lesson that teaches the question.
+    lesson: String,
+    is_review: bool,
     /// The learner's own simulation, while a copy is on screen.
     own: Option<Backend>,
-    trial: Option<Trial>,
-    /// The number of events when the question was posed, or that its trial has observed.
-    seen: usize,
-    /// A real cluster as a question about its state found it. The map shows this instead of the present.
-    held: Option<ClusterView>,
+    bank: Option<Rc<Lesson>>,
+    history: History,
+    /// The number of questions that the learner has requested.
+    count: usize,
+    /// The numbers of correct answers and of all, before the question on screen.
+    score: (usize, usize),
 }
 
-#[derive(Clone, Default, PartialEq)]
-pub(crate) struct QuizView {
-    pub stage: QuizStage,
-    pub question: Rc<Question>,
-    pub at: Time,
-    pub about: Option<TopicPartition>,
-    pub target: Option<Target>,
-    pub chosen: Option<usize>,
-    /// The name and title of the lesson that teaches it.
-    pub lesson: Option<(&'static str, &'static str)>,
-    pub is_copy: bool,
-    /// The time in which the copy's actions are those of the question.
-    pub staged: Range<Time>,
-    pub is_held: bool,
-    /// The numbers of correct answers and of all.
-    pub score: (usize, usize),
+/// What shows the answer to the question on screen.
+#[derive(Default)]
+enum Proof {
+    /// The cluster as it is.
+    #[default]
+    Present,
+    /// A real cluster as the question found it. The map shows this instead of the present.
+    Held(Box<ClusterView>),
+    Copy(Box<Demonstration>),
+    /// The events of a real cluster, with the number of those that have been observed.
+    Trial(Box<Trial>, usize),
+    Mystery(Mystery),
 }
 
 #[derive(Clone, Default, PartialEq)]
 pub(crate) enum QuizStage {
     #[default]
     Preparing,
-    Open,
-    /// The copy plays the outcome until this time.
-    Watching(Time),
-    /// The learner has yet to perform this on the real cluster.
-    Performing(Action),
-    Observing,
-    Judged,
+    Asking(Box<ActiveQuestion>),
     /// There is no question, for this reason.
     Void(String),
-    HiddenFault,
+    /// Nothing is worth asking, but a fault can be hidden.
+    Exhausted,
+    /// The quiz ends once the node that it has killed runs again.
+    Leaving,
 }
 
-impl QuizView {
-    pub(super) fn count_answer(&mut self, is_right: bool) {
-        self.score.0 += usize::from(is_right);
-        self.score.1 += 1;
+#[derive(Clone, PartialEq)]
+pub(crate) struct QuizView {
+    pub stage: QuizStage,
+    /// The name of the lesson that teaches the question.
+    pub lesson: String,
+    /// Differs from one question to the next.
+    pub number: usize,
+    pub is_review: bool,
+    pub is_copy: bool,
+    pub is_held: bool,
+    /// The time in which the copy's actions are those of the question.
+    pub staged: Range<Time>,
+    /// What the learner performs on the real cluster, to test the prediction.
+    pub action: Option<Action>,
+    /// A real node that was killed for a question, and is still down.
+    pub broken: Option<NodeId>,
+    /// The numbers of correct answers and of all.
+    pub score: (usize, usize),
+}
+
+impl QuizStage {
+    pub(crate) fn question(&self) -> Option<&ActiveQuestion> {
+        if let Self::Asking(active) = self { Some(active) } else { None }
     }
 }
 
 impl Quiz {
-    fn pose(&mut self, backend: &Backend) -> Result<(), String> {
+    pub(super) fn view(&self, backend: &Backend) -> QuizView {
+        QuizView {
+            stage: self.stage.clone(),
+            lesson: self.lesson.clone(),
+            number: self.count,
+            is_review: self.is_review,
+            is_copy: self.own.is_some(),
+            is_held: matches!(self.proof, Proof::Held(_)),
+            staged: match &self.proof {
+                Proof::Copy(it) => it.from..it.to,
+                Proof::Mystery(it) => it.at..Time(it.at.0 + 1),
+                _ => Range::default(),
+            },
+            action: if let Proof::Trial(trial, _) = &self.proof { Some(trial.action().clone()) } else { None },
+            broken: self.broken(backend),
+            score: self.score(),
+        }
+    }
+
+    pub(super) fn question_mut(&mut self) -> Option<&mut ActiveQuestion> {
+        if let QuizStage::Asking(active) = &mut self.stage { Some(active) } else { None }
+    }
+
+    pub(super) fn secret(&self) -> Option<&Mystery> {
+        let Proof::Mystery(mystery) = &self.proof else { return None };
+        self.stage.question()?.is_open().then_some(mystery)
+    }
+
+    pub(super) fn demonstration(&self) -> Option<&Demonstration> {
+        if let Proof::Copy(demonstration) = &self.proof { Some(demonstration) } else { None }
+    }
+
+    fn broken(&self, backend: &Backend) -> Option<NodeId> {
+        if backend.world().is_some() { None } else { self.history.restoration(&backend.view()) }
+    }
+
+    fn score(&self) -> (usize, usize) {
+        let (right, all) = self.score;
+        match self.stage.question().filter(|active| active.is_judged()) {
+            Some(active) => (right + usize::from(active.is_right()), all + 1),
+            None => self.score,
+        }
+    }
+
+    /// Poses a question of the bank. Returns whether there is one.
+    fn pose(&mut self, backend: &Backend, preferences: &Preferences) -> Result<bool, String> {
         let bank = match &self.bank {
             Some(bank) => bank.clone(),
             None => {
@@ -107,263 +160,173 @@ impl Quiz {
             None if backend.unavailable_reason(Ability::Faults).is_some() => Cluster::Attached(&view),
             None => Cluster::Real(&view),
         };
-        let wishes =
-            Wishes { seed: luck::seed(), recent: self.recent.clone(), due: Memory::load().due(js_sys::Date::now()) };
-        let Posed { question, about, target, trial } = cluster_quiz::pose(&bank, cluster, &wishes)?;
-
-        let lesson =
-            lab_lessons::entry(cluster_quiz::lesson_of(&bank, &question.name)).map(|it: &Entry| (it.name, it.title));
-        let is_held = backend.world().is_none() && trial.is_none();
-        self.recent.push(question.name.clone());
-        self.view = QuizView {
-            stage: QuizStage::Open,
-            question: Rc::new(question),
-            at: view.at,
-            about,
-            target,
-            lesson,
-            is_held,
-            ..self.view.clone()
+        let Some(mut posed) = cluster_quiz::next_question(&bank, cluster, preferences, &mut self.history) else {
+            return Ok(false);
         };
-        self.held = is_held.then_some(view);
-        self.trial = trial;
-        self.seen = backend.event_count();
-        Ok(())
-    }
 
-    /// Gives the verdict, and notes it for the review.
-    fn judge(&mut self) {
-        let question = self.view.question.clone();
-        let right = self.view.chosen.is_some_and(|index| question.options[index].right);
-        self.view.stage = QuizStage::Judged;
-        self.view.count_answer(right);
-        self.trial = None;
-
-        Memory::answered(Answer {
-            at_ms: js_sys::Date::now(),
-            lesson: cluster_quiz::NAME.into(),
-            quiz: question.name.clone(),
-            concept: question.concept.clone(),
-            level: question.level.clone(),
-            follow: false,
-            right,
-            sure: right,
-            ..Answer::default()
-        });
+        self.lesson.clone_from(&posed.lesson);
+        self.proof = match posed.trial.take() {
+            Some(trial) => Proof::Trial(Box::new(trial), backend.event_count()),
+            None if backend.world().is_none() => Proof::Held(Box::new(view)),
+            None => Proof::Present,
+        };
+        let origin = origin(backend, preferences.seed);
+        self.stage = QuizStage::Asking(Box::new(ActiveQuestion::generated(backend, posed, origin)));
+        Ok(true)
     }
 
     fn withdraw(&mut self, why: &str) {
-        self.view.stage = QuizStage::Void(why.into());
-        self.trial = None;
+        self.stage = QuizStage::Void(why.into());
+        self.proof = Proof::Present;
     }
 
-    fn follow_trial(&mut self, backend: &Backend, view: &ClusterView) {
-        let (Some(trial), Some(bank)) = (&mut self.trial, &self.bank) else { return };
-        let events = backend.events_since(std::mem::replace(&mut self.seen, backend.event_count()));
-        match trial.observe(bank, view, &events) {
-            Status::Awaiting => {}
-            Status::Void(why) => self.withdraw(&why),
-            _ if self.view.stage == QuizStage::Open => self.withdraw("The fault came before your prediction."),
-            Status::Running => self.view.stage = QuizStage::Observing,
-            Status::Decided(question) => {
-                self.view.question = Rc::new(question);
-                self.judge();
+    /// Advances a question without a verdict by what its cluster has done.
+    fn follow(&mut self, backend: &Backend, view: &ClusterView) {
+        let (QuizStage::Asking(active), Some(bank)) = (&mut self.stage, &self.bank) else { return };
+        match &mut self.proof {
+            _ if active.is_judged() => {}
+            Proof::Present if active.of != HistoryPoint::of(backend) => self.withdraw(CHANGED),
+            Proof::Copy(demonstration) => _ = demonstration.follow(active, view, false),
+            Proof::Trial(trial, seen) => {
+                let events = backend.events_since(*seen);
+                *seen = backend.event_count();
+                match trial.observe(bank, view, &events) {
+                    Status::Awaiting => {}
+                    Status::Void(why) => self.withdraw(&why),
+                    _ if active.is_open() => self.withdraw("The fault came before your prediction."),
+                    Status::Running => active.phase = Phase::Playing,
+                    Status::Decided(question) => {
+                        active.decide(question);
+                        active.record();
+                    }
+                }
             }
+            Proof::Present | Proof::Held(_) | Proof::Mystery(_) => {}
         }
     }
+
+    /// Puts a copy of the simulation on screen, without the actions that lie in its future.
+    fn show_copy(&mut self, backend: &mut Backend) -> Result<(), String> {
+        let Backend::Sim(sim) = &*backend else { return Ok(()) };
+        let mut copy = Backend::Sim(Box::new(sim.copy()));
+        if copy.now() < copy.head() {
+            copy.fork()?;
+        }
+        self.own = Some(std::mem::replace(backend, copy));
+        Ok(())
+    }
+}
+
+/// Returns what reopens the question that `seed` has selected. A real cluster cannot be stored.
+fn origin(backend: &Backend, seed: u64) -> Option<Origin> {
+    backend.session().map(|session| Origin::Run { session, seed })
 }
 
 impl State {
     /// Notes what has happened to the question's cluster, whose present state is `view`. Returns the view to draw.
     pub(super) fn follow_quiz(&mut self, view: ClusterView) -> ClusterView {
-        let Some(quiz) = &mut self.quiz else { return view };
-        quiz.follow_trial(&self.backend, &view);
+        let Some(quiz) = self.mode.quiz_mut() else { return view };
+        if quiz.stage == QuizStage::Leaving && quiz.broken(&self.backend).is_none() {
+            self.mode = Mode::Own;
+            return view;
+        }
 
-        let has_changed = view.at != quiz.view.at || self.backend.event_count() != quiz.seen;
-        match quiz.view.stage {
-            QuizStage::Open if has_changed && self.backend.world().is_some() => {
-                quiz.withdraw("The cluster has changed since this question.");
-            }
-            QuizStage::Watching(end) if view.at >= end => {
-                quiz.judge();
-                self.playback.pause();
-            }
+        let is_playing = |quiz: &Quiz| quiz.stage.question().is_some_and(ActiveQuestion::is_watching);
+        let was_playing = is_playing(quiz);
+        quiz.follow(&self.backend, &view);
+        match &quiz.proof {
             // An idle cluster is part of some outcomes.
-            QuizStage::Watching(_) => self.playback.note_activity(view.at),
+            Proof::Copy(_) if is_playing(quiz) => self.playback.note_activity(view.at),
+            Proof::Copy(_) if was_playing => self.playback.pause(),
+            Proof::Held(held) => return ClusterView::clone(held),
             _ => {}
         }
-        quiz.held.clone().unwrap_or(view)
+        view
     }
 
     /// Notes the learner's own action. The map shows a real cluster's present again, and a copy no longer the outcome.
     pub(super) fn interrupt_quiz(&mut self) {
-        let Some(quiz) = &mut self.quiz else { return };
-        quiz.held = None;
-        quiz.view.is_held = false;
-        quiz.view.staged.end = quiz.view.staged.end.min(self.backend.now());
-        match quiz.view.stage {
-            QuizStage::Open => quiz.withdraw("The cluster has changed since this question."),
-            QuizStage::Watching(_) => quiz.judge(),
-            _ => {}
+        let Some(quiz) = self.mode.quiz_mut() else { return };
+        match &mut quiz.proof {
+            // An action is a fair way to find a fault.
+            Proof::Mystery(_) => {}
+            _ if quiz.stage.question().is_some_and(ActiveQuestion::is_open) => quiz.withdraw(CHANGED),
+            Proof::Copy(demonstration) => {
+                demonstration.to = demonstration.to.min(self.backend.now());
+                quiz.question_mut().into_iter().for_each(|active| active.phase = Phase::Judged);
+            }
+            Proof::Held(_) => quiz.proof = Proof::Present,
+            Proof::Present | Proof::Trial(..) => {}
         }
     }
 
     pub(super) fn shows_copy(&self) -> bool {
-        self.quiz.as_ref().is_some_and(|quiz| quiz.own.is_some())
+        self.mode.quiz().is_some_and(|quiz| quiz.own.is_some())
     }
 
     pub(super) fn holds_view(&self) -> bool {
-        self.quiz.as_ref().is_some_and(|quiz| quiz.held.is_some())
+        self.mode.quiz().is_some_and(|quiz| matches!(quiz.proof, Proof::Held(_)))
     }
 
-    /// Puts a copy of the simulation on screen, without the actions that lie in its future.
-    fn show_copy(&mut self) -> Result<(), String> {
-        let (Some(quiz), Backend::Sim(sim)) = (&mut self.quiz, &self.backend) else { return Ok(()) };
-        let mut copy = Backend::Sim(Box::new(sim.copy()));
-        if copy.now() < copy.head() {
-            copy.fork()?;
+    /// Plays the outcome of the question that has just been locked in. A trial waits for the learner's action.
+    pub(super) fn play_quiz_answer(&mut self) -> Result<(), String> {
+        let Some(quiz) = self.mode.quiz_mut().filter(|quiz| !matches!(quiz.proof, Proof::Trial(..))) else {
+            return Ok(());
+        };
+        let Some(active) = quiz.question_mut() else { return Ok(()) };
+        active.record();
+        active.phase = Phase::Judged;
+        if active.is_hidden_fault() {
+            self.timeline.invalidate();
+            self.playback.pause();
         }
-        quiz.own = Some(std::mem::replace(&mut self.backend, copy));
-        quiz.view.is_copy = true;
+
+        let can_play = active.has_outcome() && self.backend.world().is_some();
+        let Some(reveal) = active.question.as_ref().ok().filter(|_| can_play).map(|it| it.reveal.clone()) else {
+            return Ok(());
+        };
+        let about = active.about.clone();
+        let has_motion = !less_motion();
+        quiz.show_copy(&mut self.backend)?;
         self.timeline.note_other_run();
+
+        quiz.proof = Proof::Copy(Box::new(Demonstration::perform(&mut self.backend, reveal, about, has_motion)?));
+        quiz.question_mut().into_iter().for_each(|active| active.phase = Phase::Playing);
+        self.playback.press(has_motion, self.backend.now());
         Ok(())
     }
 
-    /// Ends the question on screen, and returns to the learner's own cluster.
+    /// Ends the question on screen or begins the quiz, on the learner's own cluster.
     fn clear_question(&mut self) {
-        let Quiz { view, bank, recent, own, .. } = self.quiz.take().unwrap_or_default();
-        let score = view.score;
-        self.mystery = None;
-        self.quiz = Some(Quiz { view: QuizView { score, ..QuizView::default() }, bank, recent, ..Quiz::default() });
-
-        if let Some(own) = own {
+        let mut quiz = if let Mode::Quiz(quiz) = std::mem::take(&mut self.mode) { quiz } else { Box::default() };
+        quiz.count += 1;
+        quiz.score = quiz.score();
+        quiz.stage = QuizStage::Preparing;
+        quiz.proof = Proof::Present;
+        if let Some(own) = quiz.own.take() {
             self.backend = own;
             self.timeline.note_other_run();
         }
+
+        self.mode = Mode::Quiz(quiz);
         self.playback.press(false, self.backend.now());
         self.timeline.player.thaw();
     }
 
-    fn pose_question(&mut self) -> Result<(), String> {
-        let view = self.backend.view();
-        let Some(quiz) = self.quiz.as_mut().filter(|quiz| quiz.view.stage == QuizStage::Preparing) else {
-            return Ok(());
-        };
-        let is_whole = view.links.is_empty() && view.nodes.iter().all(|node| node.process == ProcessState::Alive);
-        let is_replicated =
-            model::headlines(&view).iter().any(|it| !model::is_internal(&it.partition) && it.partition.isr.len() > 2);
-        let is_due = (quiz.recent.len() + 1).is_multiple_of(HIDDEN_FAULT_EVERY);
-        if is_due && is_whole && is_replicated && self.backend.world().is_some() {
-            quiz.recent.push("hidden-fault".into());
-            return self.hide_fault();
-        }
+    /// Gives a copy of the simulation the fault that `seed` selects, and asks which it is.
+    fn hide_fault(&mut self, seed: u64) -> Result<(), String> {
+        let Some(quiz) = self.mode.quiz_mut() else { return Ok(()) };
+        let mystery = Mystery::select(&self.backend, seed)?;
+        let note = Answer { origin: origin(&self.backend, seed), ..Answer::of_hidden_fault(false) };
+        quiz.lesson.clone_from(&note.taught_in);
+        let active = ActiveQuestion::pose(&self.backend, Ok(mystery.question(&self.backend.view())), note);
 
-        self.playback.pause();
-        quiz.pose(&self.backend).unwrap_or_else(|why| quiz.withdraw(&why));
+        quiz.show_copy(&mut self.backend)?;
+        self.timeline.note_other_run();
+        mystery.inject(&mut self.backend)?;
+        quiz.stage = QuizStage::Asking(Box::new(ActiveQuestion { is_generated: true, ..active }));
+        quiz.proof = Proof::Mystery(mystery);
+        self.playback.press(true, self.backend.now());
         Ok(())
-    }
-
-    fn hide_fault(&mut self) -> Result<(), String> {
-        self.show_copy()?;
-        let injected = Mystery::inject(&mut self.backend);
-        if let Some(quiz) = &mut self.quiz {
-            quiz.view.stage = injected.clone().map_or_else(QuizStage::Void, |_| QuizStage::HiddenFault);
-            quiz.view.lesson = lab_lessons::entry("isr").map(|it| (it.name, it.title));
-        }
-        self.mystery = injected.ok();
-        self.playback.press(self.mystery.is_some(), self.backend.now());
-        Ok(())
-    }
-
-    fn lock_in_answer(&mut self) -> Result<(), String> {
-        let is_answered = |quiz: &&mut Quiz| quiz.view.stage == QuizStage::Open && quiz.view.chosen.is_some();
-        let Some(quiz) = self.quiz.as_mut().filter(is_answered) else { return Ok(()) };
-        let reveal = quiz.view.question.reveal.clone();
-        if let Some(trial) = &quiz.trial {
-            quiz.view.stage = QuizStage::Performing(trial.action().clone());
-            return Ok(());
-        }
-        if self.backend.world().is_none() || reveal.actions.is_empty() && reveal.then_ms == 0 {
-            quiz.judge();
-            return Ok(());
-        }
-
-        self.show_copy()?;
-        let start = self.backend.now();
-        perform(&mut self.backend, &reveal)?;
-        if let Some(quiz) = &mut self.quiz {
-            quiz.view.stage = QuizStage::Watching(self.backend.now());
-            quiz.view.staged = start..self.backend.now();
-        }
-        if !less_motion() {
-            self.backend.seek(start);
-            self.playback.press(true, start);
-        }
-        Ok(())
-    }
-}
-
-impl Lab {
-    /// Poses a question about the learner's cluster.
-    pub(crate) fn quiz_me(&self) {
-        self.change(State::clear_question);
-        let lab = self.clone();
-        wasm_bindgen_futures::spawn_local(async move {
-            library::fetch([cluster_quiz::NAME]).await;
-            gloo::timers::callback::Timeout::new(PAINT_MS, move || lab.try_change(State::pose_question)).forget();
-        });
-    }
-
-    /// Leaves the lesson for the Sandbox or the live view of its cluster, and poses a question there.
-    pub(crate) fn quiz_me_afterwards(&self) {
-        match if self.is_live() { Ok("live".into()) } else { self.share() } {
-            Ok(address) => {
-                IS_WANTED.set(true);
-                let _ = gloo::utils::window().location().set_hash(&address);
-            }
-            Err(why) => self.notify_error(why),
-        }
-    }
-
-    /// Poses that question, once the cluster has been replayed or has connected.
-    pub(crate) fn quiz_me_if_wanted(&self) {
-        if IS_WANTED.take() {
-            self.quiz_me();
-        }
-    }
-
-    /// Poses the question of which fault a copy of the simulation has just been given.
-    pub(crate) fn break_something(&self) {
-        self.try_change(|state| {
-            state.clear_question();
-            state.hide_fault()
-        });
-    }
-
-    pub(crate) fn choose_answer(&self, option: usize) {
-        self.change(|state| {
-            state
-                .quiz
-                .iter_mut()
-                .filter(|it| it.view.stage == QuizStage::Open)
-                .for_each(|it| it.view.chosen = Some(option));
-        });
-    }
-
-    pub(crate) fn lock_in_answer(&self) {
-        self.try_change(State::lock_in_answer);
-    }
-
-    /// Makes the copy on screen the learner's own cluster, and poses the next question about that.
-    pub(crate) fn continue_from_copy(&self) {
-        self.change(|state| state.quiz.iter_mut().for_each(|quiz| quiz.own = None));
-        self.quiz_me();
-    }
-
-    pub(crate) fn end_quiz(&self) {
-        self.change(|state| {
-            state.clear_question();
-            state.quiz = None;
-        });
     }
 }

@@ -3,36 +3,58 @@
 use lab_lessons::{Kind, quiz::AnswerOption};
 use yew::prelude::*;
 
-use super::AnswerProps;
-use crate::{state::context::use_lab, views::widgets::text::filled};
+use super::{AnswerProps, Layout};
+use crate::{
+    base::icon::Glyph,
+    state::{context::use_lab, lab::Phase},
+    views::widgets::text::filled,
+};
+
+/// A step's options up to this length stand side by side.
+const SHORT_LETTERS: usize = 9;
+/// Options of up to this length together also leave space for the remarks on them.
+const TERSE_LETTERS: usize = 8;
 
 #[component]
 pub(super) fn Choices(props: &AnswerProps) -> Html {
     let lab = use_lab();
-    let AnswerProps { active, question } = props;
+    let AnswerProps { active, question, layout } = props;
     let several = question.kind.takes_several();
+    let is_compact = layout.is_compact();
     let options = question.options.iter().enumerate().map(|(i, option)| {
         let lab = lab.clone();
         let chosen = active.draft.chosen.contains(&i);
         // The input is rendered from the state, so that the two always agree.
-        let onchange = Callback::from(move |_: Event| lab.draft(|draft| draft.choose(i, several)));
-        let class = match (active.locked, option.right, chosen) {
-            (true, true, _) => "option happened",
-            (true, false, true) => "option missed",
-            _ => "option",
+        let onchange = Callback::from(move |_: Event| lab.draft(&|draft| draft.choose(i, several)));
+        let (class, compact_class, remark) = match (active.phase, option.right, chosen) {
+            (Phase::Judged, true, _) => ("option happened", "is-right", "What happened"),
+            (Phase::Judged, false, true) => ("option missed", "is-wrong", "You"),
+            (Phase::Open, _, true) => ("option", "is-chosen", ""),
+            (Phase::Open, _, false) => ("option", "", ""),
+            (_, _, true) => ("option", "is-chosen", "Your prediction"),
+            (_, _, false) => ("option", "is-other", ""),
         };
         html! {
-            <label key={option.name.clone() + &option.text} {class}>
-                <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={active.locked} {onchange} />
+            <label key={option.name.clone() + &option.text} class={if is_compact { compact_class } else { class }}>
+                <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={!active.is_open()} {onchange} />
+                if is_compact && active.is_judged() && option.right { <Glyph name="done" /> }
                 <span class="what">{ filled(&option.text) }</span>
-                if active.locked { { reason(option, verdict_label(question.kind, option.right, chosen, active.watch.is_some())) } }
+                if is_compact && !remark.is_empty() { <small>{ remark }</small> }
+                if !is_compact && active.is_judged() { { reason(option, verdict_label(question.kind, option.right, chosen, active.watch.is_some())) } }
             </label>
         }
     });
+    let options: Html = options.collect();
+
+    let lengths = || question.options.iter().map(|option| option.text.chars().count());
+    let is_short = *layout == Layout::Step && lengths().all(|length| length <= SHORT_LETTERS);
+    let is_terse = lengths().sum::<usize>() <= TERSE_LETTERS;
     html! {
         <>
             if question.kind == Kind::Many { <p class="small dim">{ "Select all that apply." }</p> }
-            { for options }
+            if is_compact {
+                <div class={classes!("dr-options", is_short.then_some("is-short"), is_terse.then_some("is-terse"))}>{ options }</div>
+            } else { { options } }
         </>
     }
 }

@@ -1,31 +1,23 @@
-//! A question of "Quiz me", in the strip below the map.
+//! The strip of "Quiz me" below the map: the question, the score, and the ways on.
 
 use std::rc::Rc;
 
-use lab_common::id::{NodeKind, TopicPartition};
-use lab_lessons::{cluster_quiz::Target, quiz::AnswerOption};
+use lab_common::id::{NodeId, NodeKind};
 use lab_runtime::view::{Action, ClusterView};
 use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
+use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-use super::{
-    mystery,
-    stage::{Pressable, node_selector},
-};
+use super::{Layout, QuestionForm, status};
 use crate::{
     base::{icon::Glyph, pace},
     state::{
         backend::action_label,
-        context::{use_choose, use_lab},
-        lab::{Lab, QuizStage, QuizView, Snapshot},
-        ui::UiAction,
+        context::use_lab,
+        lab::{ActiveQuestion, Lab, Phase, QuizStage, QuizView, Snapshot},
     },
-    views::{cluster::record_selector, widgets::text::filled},
+    views::widgets::text::filled,
 };
-
-/// The time in which the map adapts to a new height.
-const LAYOUT_MS: u32 = 100;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct ClusterQuestionProps {
@@ -36,101 +28,115 @@ pub(crate) struct ClusterQuestionProps {
 #[component]
 pub(crate) fn ClusterQuestion(ClusterQuestionProps { snapshot, quiz }: &ClusterQuestionProps) -> Html {
     let lab = use_lab();
-    let choose = use_choose();
     let panel = use_node_ref();
-    let is_solved = snapshot.mystery.as_ref().is_some_and(|it| it.named.is_some());
-    use_effect_with(quiz.about.clone(), move |about| {
-        about.iter().for_each(|it| choose.dispatch(UiAction::Large(it.clone())))
-    });
-    use_effect_with((quiz.about.clone(), quiz.stage.clone()), |(about, _)| scroll_to(about.as_ref()));
-    use_effect_with((quiz.stage.clone(), is_solved, panel.clone()), |(stage, _, panel)| {
+    let active = quiz.stage.question();
+    let phase = active.map(|active| active.phase);
+    let is_leaving = quiz.stage == QuizStage::Leaving;
+    use_effect_with((std::mem::discriminant(&quiz.stage), quiz.number, phase, panel.clone()), move |(.., panel)| {
         // Each stage replaces the controls. But a learner who has acted on the map stays there.
         let is_lost = crate::base::focus::is_unclaimed();
         let first = panel.cast::<Element>().and_then(|it| it.query_selector("input, select, .is-primary").ok()?);
-        if let Some(first) = first.filter(|_| is_lost || *stage == QuizStage::Open) {
+        if let Some(first) = first.filter(|_| is_lost || is_leaving || phase == Some(Phase::Open)) {
             let _ = first.unchecked_ref::<HtmlElement>().focus();
         }
     });
 
-    let prediction = || {
-        let chosen = quiz.chosen.map(|index| quiz.question.options[index].text.as_str()).unwrap_or_default();
-        html! { <><span class="qz-stem">{ filled(&quiz.question.stem) }</span><b>{ "Your answer: " }</b>{ filled(chosen) }</> }
-    };
+    let view = &snapshot.view;
+    let restart = quiz.broken.map(|node| {
+        button(&lab, &restart_label(view, node), is_leaving, move |lab| lab.act_or_notify(&Action::Start { node }))
+    });
     let (status, controls) = match &quiz.stage {
         QuizStage::Preparing => {
             ("Looking at your cluster…".into(), html! { <progress aria-label="Preparing a question" /> })
         }
-        QuizStage::Open => (Html::default(), form(&lab, quiz)),
-        &QuizStage::Watching(end) => (prediction(), button(&lab, "Skip to the result", true, move |lab| lab.seek(end))),
-        QuizStage::Performing(action) => {
-            let label = format!("Now {}", fault_label(&snapshot.view, action));
-            let action = action.clone();
-            let perform = button(&lab, &label, false, move |lab| lab.act_or_notify(&action));
-            (
-                prediction(),
-                html! { <><small>{ "This changes your real cluster." }</small>{ perform }{ button(&lab, "Skip", true, Lab::quiz_me) }</> },
-            )
+        QuizStage::Asking(active) => (status(active, Layout::Strip), controls(&lab, view, quiz, active)),
+        QuizStage::Void(why) => {
+            (filled(why), html! { <>{ restart }{ button(&lab, "Next question", true, Lab::quiz_me) }</> })
         }
-        QuizStage::Observing => (
-            prediction(),
-            html! { <><small>{ "Waiting for the cluster's events" }</small><progress aria-label="Waiting for the cluster" /></> },
+        QuizStage::Exhausted => (
+            "There is nothing more to ask until this cluster changes. The lab can hide a fault in a copy of it.".into(),
+            button(&lab, "Find a hidden fault", true, Lab::break_something),
         ),
-        QuizStage::Judged => (verdict(quiz), onwards(&lab, quiz)),
-        QuizStage::Void(why) => (filled(why), button(&lab, "Next question", true, Lab::quiz_me)),
-        QuizStage::HiddenFault if is_solved => (mystery::verdict(&lab, snapshot), onwards(&lab, quiz)),
-        QuizStage::HiddenFault => (Html::default(), html! { <mystery::Guess snapshot={snapshot.clone()} /> }),
+        QuizStage::Leaving => {
+            let node = quiz.broken.map(|node| node_label(view, node)).unwrap_or_default();
+            let text = format!("You killed {node} of your real cluster for this quiz, and it is still down.");
+            (text.into(), html! { <>{ button(&lab, "Leave it down", false, end) }{ restart }</> })
+        }
     };
 
-    let is_playing = matches!(quiz.stage, QuizStage::Watching(_) | QuizStage::Observing);
     let (right, answered) = quiz.score;
     let subject = match () {
         () if quiz.is_copy => "This is a copy. Your own cluster is unchanged".into(),
         () if quiz.is_held => "The map is held for this question, while the cluster runs on".into(),
-        () if quiz.stage == QuizStage::Open && snapshot.live.is_none() => {
-            format!("A question about your cluster, at {}", pace::tenths(quiz.at.as_ms()))
+        () if phase == Some(Phase::Open) && snapshot.live.is_none() => {
+            format!("A question about your cluster, at {}", pace::tenths(view.at.as_ms()))
         }
         () => "A question about your cluster".to_owned(),
     };
-    let end = move |_| {
-        lab.end_quiz();
-        gloo::utils::document()
-            .get_element_by_id("quiz-me")
-            .iter()
-            .for_each(|it| drop(it.unchecked_ref::<HtmlElement>().focus()));
-    };
     html! {
-        <section class={classes!("qz-panel", is_playing.then_some("is-playing"))} aria-label="Quiz" ref={panel}>
+        <section class={classes!("qz-panel", (phase == Some(Phase::Playing)).then_some("is-playing"))} aria-label="Quiz" ref={panel}>
             <small>{ subject }if answered > 0 { { format!(" · {right} of {answered} correct") } }</small>
             <p role="status">{ status }</p>
-            <div class="qz-controls">{ controls }</div>
-            <button class="ui-icon" aria-label="End the quiz" title="End the quiz" onclick={end}><Glyph name="x" /></button>
+            <div class="qz-controls">
+                if let Some(active) = active { <QuestionForm key={quiz.number} active={active.clone()} layout={Layout::Strip} /> }
+                { controls }
+            </div>
+            <button class="ui-icon" aria-label="End the quiz" title="End the quiz" onclick={move |_| end(&lab)}><Glyph name="x" /></button>
         </section>
     }
 }
 
-/// Brings the row of `partition` or else the quorum into view, once the map has made room for the question.
-fn scroll_to(partition: Option<&TopicPartition>) {
-    let selector =
-        partition.map_or("#cluster [data-node]".into(), |it| format!("#cluster [data-part^='replica:{it}@']"));
-    let scroll = move || {
-        if let Ok(Some(part)) = gloo::utils::document().query_selector(&selector) {
-            let how = ScrollIntoViewOptions::new();
-            how.set_block(ScrollLogicalPosition::Nearest);
-            part.scroll_into_view_with_scroll_into_view_options(&how);
-        }
-    };
-    gloo::timers::callback::Timeout::new(LAYOUT_MS, scroll).forget();
+fn end(lab: &Lab) {
+    if let Some(opener) = gloo::utils::document().get_element_by_id("quiz-me") {
+        let _ = opener.unchecked_ref::<HtmlElement>().focus();
+    }
+    lab.end_quiz();
 }
 
-/// Describes a prediction's fault, as in "kill broker 2".
-fn fault_label(view: &ClusterView, action: &Action) -> String {
-    let (verb, id) = match action {
-        Action::Kill { node } => ("kill", node),
-        Action::Start { node } => ("start", node),
-        other => return action_label(view, other),
-    };
-    let is_controller = view.nodes.iter().any(|node| node.id == *id && node.kind == NodeKind::Controller);
-    format!("{verb} {} {id}", if is_controller { "controller" } else { "broker" })
+/// Renders what the learner can do once the answer is locked in.
+fn controls(lab: &Lab, view: &ClusterView, quiz: &QuizView, active: &ActiveQuestion) -> Html {
+    match (active.phase, quiz.action.clone()) {
+        (Phase::Open, _) | (Phase::Locked, None) => Html::default(),
+        (Phase::Locked, Some(action)) => {
+            let label = match action {
+                Action::Kill { node } => format!("Now kill {}", node_label(view, node)),
+                Action::Start { node } => format!("Now start {}", node_label(view, node)),
+                _ => format!("Now {}", action_label(view, &action)),
+            };
+            let perform = button(lab, &label, false, move |lab| lab.act_or_notify(&action));
+            html! { <><small>{ "This changes your real cluster." }</small>{ perform }{ button(lab, "Skip", true, Lab::quiz_me) }</> }
+        }
+        (Phase::Playing, Some(_)) => {
+            html! { <><small>{ "Waiting for the cluster's events" }</small><progress aria-label="Waiting for the cluster" /></> }
+        }
+        (Phase::Playing, None) => button(lab, "Skip to the result", true, Lab::skip_demonstration),
+        (Phase::Judged, _) => {
+            let start = quiz.staged.start;
+            let replay = move |lab: &Lab| {
+                lab.seek(start);
+                lab.play(true);
+            };
+            html! {
+                <>
+                    if let Some(lesson) = lab_lessons::entry(&quiz.lesson) { <a href={format!("#lesson={}", lesson.name)}>{ format!("Lesson: {}", lesson.title) }</a> }
+                    if quiz.is_review { <a href="#interview">{ "Back to your review" }</a> }
+                    if active.is_hidden_fault() { { button(lab, "Show me", false, replay) } }
+                    if quiz.is_copy { { button(lab, "Continue from here", false, Lab::continue_from_copy) } }
+                    { button(lab, "Next question", quiz.broken.is_none(), Lab::quiz_me) }
+                    if let Some(node) = quiz.broken { { button(lab, &restart_label(view, node), true, Lab::predict_restoration) } }
+                </>
+            }
+        }
+    }
+}
+
+fn node_label(view: &ClusterView, id: NodeId) -> String {
+    let is_controller = view.node(id).is_some_and(|node| node.kind == NodeKind::Controller);
+    format!("{} {id}", if is_controller { "controller" } else { "broker" })
+}
+
+fn restart_label(view: &ClusterView, id: NodeId) -> String {
+    format!("Start {} again", node_label(view, id))
 }
 
 /// Renders a button that ignores the second click of a double click, which was meant for the one that it replaced.
@@ -146,64 +152,4 @@ fn button(lab: &Lab, label: &str, is_primary: bool, press: impl Fn(&Lab) + 'stat
 
 fn plain_button(label: &str, is_primary: bool, onclick: Callback<MouseEvent>) -> Html {
     html! { <button key={label} type="button" class={classes!("ui-button", is_primary.then_some("is-primary"))} {onclick}>{ label }</button> }
-}
-
-fn form(lab: &Lab, quiz: &QuizView) -> Html {
-    let options = &quiz.question.options;
-    let onpress = Callback::from({
-        let lab = lab.clone();
-        move |index| lab.choose_answer(index)
-    });
-    let option = |(index, option): (usize, &AnswerOption)| {
-        let is_chosen = quiz.chosen == Some(index);
-        html! {
-            <label class={classes!(is_chosen.then_some("is-chosen"))}>
-                <input type="radio" name="answer" checked={is_chosen} onchange={onpress.reform(move |_| index)} /><span>{ filled(&option.text) }</span>
-            </label>
-        }
-    };
-    let selector = |option: &AnswerOption| match quiz.target? {
-        Target::Node => option.number.map(node_selector),
-        Target::Offset => Some(record_selector(quiz.about.as_ref()?, option.number?)),
-    };
-    let onsubmit = Callback::from({
-        let lab = lab.clone();
-        move |event: SubmitEvent| {
-            event.prevent_default();
-            lab.lock_in_answer();
-        }
-    });
-    html! {
-        <form aria-label="Question" data-kind={quiz.question.name.clone()} {onsubmit}>
-            <p id="quiz-stem">{ filled(&quiz.question.stem) }</p>
-            <div class="dr-options" role="radiogroup" aria-labelledby="quiz-stem">{ for options.iter().enumerate().map(option) }</div>
-            <button class="ui-button is-primary" disabled={quiz.chosen.is_none()}>{ "Lock in" }</button>
-            <Pressable selectors={Vec::from_iter(options.iter().map(selector))} chosen={quiz.chosen} onpress={onpress.clone()} />
-        </form>
-    }
-}
-
-fn verdict(quiz: &QuizView) -> Html {
-    let options = &quiz.question.options;
-    let (Some(chosen), Some(right)) = (quiz.chosen.map(|it| &options[it]), options.iter().find(|it| it.right)) else {
-        return Html::default();
-    };
-    html! {
-        <>
-            <span class="qz-stem">{ filled(&quiz.question.stem) }</span>
-            if !chosen.right { <span><b class="is-bad">{ "Not quite. " }</b>{ filled(&chosen.why) }</span> }
-            <span><b class="is-good">{ if chosen.right { "Correct: " } else { "The answer: " } }{ filled(&right.text) }{ ". " }</b>{ filled(&right.why) }</span>
-        </>
-    }
-}
-
-/// Renders the ways on from a verdict.
-fn onwards(lab: &Lab, quiz: &QuizView) -> Html {
-    html! {
-        <>
-            if let Some((name, title)) = quiz.lesson { <a href={format!("#lesson={name}")}>{ format!("Lesson: {title}") }</a> }
-            if quiz.is_copy { { button(lab, "Continue from here", false, Lab::continue_from_copy) } }
-            { button(lab, "Next question", true, Lab::quiz_me) }
-        </>
-    }
 }

@@ -1,5 +1,5 @@
-//! A lesson's question as a form: the learner answers, locks in, and sees the verdict with an explanation of each option.
-//! Each kind of answer has its own component.
+//! The panel of every marked question: the learner answers, locks in, and reads the verdict. Each kind of answer has its
+//! own component, and a [`Layout`] fits the panel to its place.
 
 mod cause;
 mod choices;
@@ -9,101 +9,169 @@ mod number;
 mod offered;
 mod order;
 mod stage;
+mod verdict;
 mod watching;
 mod words;
 
 use lab_lessons::{Kind, quiz::Question};
 use wasm_bindgen::JsCast;
-use web_sys::{HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
+use web_sys::{Element, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
 pub(crate) use cluster::ClusterQuestion;
 pub use offered::Questions;
+pub(crate) use verdict::status;
 
-use crate::state::{
-    context::{use_choose, use_lab},
-    lab::ActiveQuestion,
-    ui::UiAction,
+use crate::{
+    base::icon::Glyph,
+    state::{
+        context::{use_choose, use_lab},
+        lab::{ActiveQuestion, Phase},
+        ui::UiAction,
+    },
+    views::widgets::text::filled,
 };
 
-#[derive(Properties, PartialEq)]
-pub struct QuestionFormProps {
-    pub active: ActiveQuestion,
-    /// Whether the learner is sure of their answer, for the form's "How sure are you?" field. `None` hides the field.
-    /// `Some(None)` shows it with nothing selected yet.
-    #[prop_or_default]
-    pub sure: Option<Option<bool>>,
-    /// Whether the form is embedded in a lesson's text pane. The pane's primary button then submits the answer, so the
-    /// form omits its own "Lock in" button.
-    #[prop_or_default]
-    pub is_framed: bool,
+/// The time in which the map adapts to a new height.
+const LAYOUT_MS: u32 = 100;
+
+/// The place of the panel.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Layout {
+    /// An interview's card, which also asks whether the learner is sure.
+    Card { sure: Option<bool> },
+    /// A lesson's text.
+    Pane,
+    /// Below the text of a directed step.
+    Step,
+    /// The strip below the map.
+    Strip,
 }
 
-/// The props of the components that take the learner's answer to a quiz question, such as a choice, a number or an
-/// ordering. They hold the question and the learner's answer so far.
+impl Layout {
+    /// Whether there is no space to explain each option. The page then shows [`status`] in a live region of its own.
+    fn is_compact(self) -> bool {
+        matches!(self, Self::Step | Self::Strip)
+    }
+
+    /// Whether the lesson's main button locks the answer in. That button keeps the focus from step to step.
+    fn is_in_lesson(self) -> bool {
+        matches!(self, Self::Pane | Self::Step)
+    }
+}
+
 #[derive(Properties, PartialEq)]
+pub(crate) struct QuestionFormProps {
+    pub active: ActiveQuestion,
+    pub layout: Layout,
+}
+
+/// The props of the components that take an answer, such as a choice, a number or an ordering.
+#[derive(Clone, Properties, PartialEq)]
 struct AnswerProps {
     active: ActiveQuestion,
     question: Question,
+    layout: Layout,
 }
 
 #[component]
-pub fn QuestionForm(props: &QuestionFormProps) -> Html {
+pub(crate) fn QuestionForm(props: &QuestionFormProps) -> Html {
     let lab = use_lab();
     let active = &props.active;
+    let layout = props.layout;
+    let sure = if let Layout::Card { sure } = layout { Some(sure) } else { None };
     let next = use_node_ref();
-    use_focus_after(active.locked && !active.is_watching() && !props.is_framed, &next);
+    use_focus_after(active.is_judged() && sure.is_some(), &next);
     use_subject(active);
     let lock_in = use_scroll_to_lock_in(active);
     let focus = use_focus_soon();
+
     let question = match &active.question {
-        Ok(question) => question.clone(),
+        Ok(question) => question,
         Err(waits) => return html! { <offered::Waiting name={active.name.clone()} waits={waits.clone()} {focus} /> },
     };
-    if active.is_watching() {
-        return watching::watching(active, &question, props.is_framed);
+    let is_locked = !active.is_open();
+    match layout {
+        Layout::Strip if is_locked => return Html::default(),
+        Layout::Card { .. } | Layout::Pane if active.is_watching() => {
+            return watching::watching(active, question, layout.is_in_lesson());
+        }
+        _ => {}
     }
+
     let onsubmit = Callback::from(move |event: SubmitEvent| {
         event.prevent_default();
         lab.lock_in();
     });
-    let answered = active.draft.reply(question.kind).is_some();
-    let is_later = !question.reveal.actions.is_empty() && !active.locked && props.sure.is_none();
+    let (class, button_class) = match layout {
+        Layout::Card { .. } | Layout::Pane => ("question", "btn main"),
+        Layout::Step => ("dr-question", ""),
+        Layout::Strip => ("qz-question", "ui-button is-primary"),
+    };
+    let name = if active.is_hidden_fault() { "What is broken?" } else { "Question" };
     let is_writing = question.kind == Kind::Words && !active.draft.is_submitted;
-    let (stem, output, code) =
-        (crate::views::widgets::text::filled(&question.stem), question.output.clone(), question.code.clone());
-    let source = question.source.clone().filter(|_| active.locked);
-    let answer = AnswerProps { active: active.clone(), question };
+    let answer = AnswerProps { active: active.clone(), question: question.clone(), layout };
     html! {
-        <form class={classes!("question", active.locked.then_some("is-locked"))} aria-label="Question" {onsubmit}>
+        <form class={classes!(class, is_locked.then_some("is-locked"))} aria-label={name} data-kind={active.name.clone()} {onsubmit}>
+            if layout == Layout::Step { { beats(active.phase) } }
             // The verdict goes on top, because the explanations below would push it out of view.
-            if active.locked { { verdict(&answer, next, props.is_framed) } }
-            <fieldset class="choices">
-                <legend>{ stem }</legend>
-                if let Some(instead) = &active.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
-                if let Some((command, printed)) = output {
-                    <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>
-                    if is_later { <p class="small dim on-stage">{ "The diagram shows the cluster before this command was run." }</p> }
-                }
-                if let Some(code) = code {
-                    <figure class="printed" tabindex="0" role="group" aria-label="Program"><pre class="code">{ code }</pre></figure>
-                }
-                { match answer.question.kind {
-                    Kind::One | Kind::Many => html! { <choices::Choices ..answer /> },
-                    Kind::Number => html! { <number::Number ..answer /> },
-                    Kind::Order => html! { <order::Order ..answer /> },
-                    Kind::Stage => html! { <stage::OnStage ..answer /> },
-                    Kind::Words => html! { <words::OwnWords ..answer /> },
-                } }
-            </fieldset>
-            if let Some(source) = source { <details class="small dim"><summary>{ "Source" }</summary>{ source }</details> }
-            if let Some(cause) = active.cause.as_ref().filter(|_| !props.is_framed) { <cause::Cause key={active.name.clone()} question={cause.clone()} /> }
-            if let Some(sure) = props.sure { <Sure {sure} locked={active.locked} /> }
-            if !active.locked && !is_writing && !props.is_framed {
-                <button ref={lock_in} class="btn main" disabled={!answered || props.sure == Some(None)}>{ "Lock in" }</button>
+            if is_locked && !layout.is_compact() { { verdict::heading(&answer, next) } }
+            { fields(answer) }
+            if let Some(source) = question.source.as_ref().filter(|_| is_locked) { <details class="small dim"><summary>{ "Source" }</summary>{ source }</details> }
+            if let Some(cause) = active.cause.as_ref().filter(|_| sure.is_some()) { <cause::Cause key={active.name.clone()} question={cause.clone()} /> }
+            if let Some(sure) = sure { <Sure {sure} locked={is_locked} /> }
+            if layout.is_in_lesson() {
+                // Lets Enter submit the form.
+                <button hidden=true />
+            } else if !is_locked && !is_writing {
+                <button ref={lock_in} class={button_class} disabled={!active.is_answered() || sure == Some(None)}>{ "Lock in" }</button>
             }
         </form>
     }
+}
+
+/// Renders the question's text and the controls that answer it.
+fn fields(answer: AnswerProps) -> Html {
+    let AnswerProps { active, question, layout } = &answer;
+    let is_later = !question.reveal.actions.is_empty() && active.is_open() && *layout == Layout::Pane;
+    let text = html! {
+        <>
+            <legend id="quiz-stem">{ filled(&question.stem) }</legend>
+            if let Some(instead) = &active.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
+            if let Some((command, printed)) = &question.output {
+                <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>
+                if is_later { <p class="small dim on-stage">{ "The diagram shows the cluster before this command was run." }</p> }
+            }
+            if let Some(code) = &question.code {
+                <figure class="printed" tabindex="0" role="group" aria-label="Program"><pre class="code">{ code }</pre></figure>
+            }
+            if active.is_open() && active.target.is_some() { <stage::Pressable ..answer.clone() /> }
+        </>
+    };
+
+    let role = (*layout == Layout::Strip && !active.is_hidden_fault()).then_some("radiogroup");
+    let controls = match question.kind {
+        _ if active.is_hidden_fault() => html! { <mystery::Guess ..answer /> },
+        Kind::One | Kind::Many | Kind::Stage => html! { <choices::Choices ..answer /> },
+        Kind::Number => html! { <number::Number ..answer /> },
+        Kind::Order => html! { <order::Order ..answer /> },
+        Kind::Words => html! { <words::OwnWords ..answer /> },
+    };
+    html! { <fieldset class="choices" {role}>{ text }{ controls }</fieldset> }
+}
+
+/// Renders the learner's place in the life cycle of a prediction.
+fn beats(phase: Phase) -> Html {
+    let now = match phase {
+        Phase::Open => 0,
+        Phase::Locked | Phase::Playing => 1,
+        Phase::Judged => 2,
+    };
+    let beat = |(at, name): (usize, &'static str)| {
+        let glyph = ["done", "half", "todo"][(at.cmp(&now) as isize + 1) as usize];
+        html! { <li aria-current={(at == now).then_some("step")}><Glyph name={glyph} />{ name }</li> }
+    };
+    html! { <ol class="dr-beats">{ for ["Predict", "Do it", "Result"].into_iter().enumerate().map(beat) }</ol> }
 }
 
 /// Renders one line of a Kafka CLI tool's output. A line of tab-separated fields wraps only between fields, so that a
@@ -124,11 +192,9 @@ fn use_scroll_to_lock_in(active: &ActiveQuestion) -> NodeRef {
     let chosen = kind.is_ok_and(|kind| matches!(kind, Kind::One | Kind::Stage) && active.draft.reply(kind).is_some());
     use_effect_with((chosen, button.clone()), |(chosen, button)| {
         // Do not scroll the options away from a keyboard user, who reaches the button with Tab.
-        let by_keys = || matches!(gloo::utils::document().query_selector(".question :focus-visible"), Ok(Some(_)));
+        let by_keys = || matches!(gloo::utils::document().query_selector("form :focus-visible"), Ok(Some(_)));
         if let Some(button) = button.cast::<HtmlElement>().filter(|_| *chosen && !by_keys()) {
-            let how = ScrollIntoViewOptions::new();
-            how.set_block(ScrollLogicalPosition::Nearest);
-            button.scroll_into_view_with_scroll_into_view_options(&how);
+            reveal(&button);
         }
     });
     button
@@ -156,51 +222,22 @@ fn use_subject(active: &ActiveQuestion) {
             choose.dispatch(UiAction::Large(partition.clone()));
         }
     });
+
+    // The map shares the window with a generated question, so the partition or else the quorum may be out of view.
+    let part = active.about.as_ref().map_or("data-node".into(), |it| format!("data-part^='replica:{it}@'"));
+    use_effect_with((part, active.is_generated, active.phase), |(part, is_generated, _)| {
+        let selector = format!("#cluster [{part}]");
+        let scroll = move || gloo::utils::document().query_selector(&selector).iter().flatten().for_each(reveal);
+        let timeout = is_generated.then(|| gloo::timers::callback::Timeout::new(LAYOUT_MS, scroll));
+        move || drop(timeout)
+    });
 }
 
-/// Renders whether a submitted quiz answer was correct, and where the correct answer comes from. Adds a button to watch
-/// the outcome, if it can be simulated.
-///
-/// `next` marks where the keyboard focus goes: the button, or else the result text.
-fn verdict(answer: &AnswerProps, next: NodeRef, is_framed: bool) -> Html {
-    let AnswerProps { active, question } = answer;
-    let nothing_done = active.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
-    let says = match (active.is_right(), active.instead.is_some()) {
-        // Each option has its reason.
-        _ if question.source.is_some() => "",
-        _ if nothing_done => "The cluster's current state shows the answer.",
-        (true, _) if question.kind == Kind::Words => "You covered every point.",
-        (false, _) if question.kind == Kind::Words => "Compare your points with those below.",
-        (_, false) if is_framed && active.watch.is_none() => "Press Show me to watch this case.",
-        (true, false) => "The simulation confirms your answer.",
-        (false, false) => "The simulation had a different outcome.",
-        (true, true) => "The simulated cluster did the same.",
-        (false, true) => "The simulated cluster had a different outcome. Read why below, or watch it.",
-    };
-    let class = classes!("result", if active.is_right() { "right" } else { "wrong" });
-    let word = if active.is_right() { "Correct." } else { "Not quite." };
-    let is_part = match active.draft.reply(question.kind) {
-        Some(lab_lessons::Reply::Options(chosen)) if question.kind != Kind::Order && !active.is_right() => {
-            !chosen.is_empty() && chosen.iter().all(|&i| question.options[i].right)
-        }
-        _ => false,
-    };
-    let partly = if is_part { "Your selections are correct, but you missed at least one. " } else { "" };
-    // The explanations can push the right option out of view.
-    let names_answer = !is_framed && !active.is_right() && matches!(question.kind, Kind::One | Kind::Stage);
-    let right = question.options.iter().find(|option| names_answer && option.right);
-    let right = right.map(|option| crate::views::widgets::text::filled(&format!(" **The answer:** {}", option.text)));
-    // The verdict takes the focus if no button follows it.
-    let (stop, focus) = if nothing_done { (Some("-1"), next.clone()) } else { (None, NodeRef::default()) };
-    let feedback = html! { <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }{ right }</p> };
-    match &active.instead {
-        Some(instead) => {
-            html! { <>{ feedback }<a class="btn main" href={instead.link.clone()} target="_blank" ref={next}>{ "Watch it in the simulator" }</a></> }
-        }
-        // A lesson has its button in the action bar.
-        None if nothing_done || is_framed => feedback,
-        None => html! { <>{ feedback }<ShowMe button={next} /></> },
-    }
+/// Scrolls as little as brings `element` into view.
+fn reveal(element: &Element) {
+    let how = ScrollIntoViewOptions::new();
+    how.set_block(ScrollLogicalPosition::Nearest);
+    element.scroll_into_view_with_scroll_into_view_options(&how);
 }
 
 /// A hook that returns a callback for moving the keyboard focus. The callback takes a CSS selector, and focuses the
@@ -220,18 +257,6 @@ fn use_focus_soon() -> Callback<String> {
         requested.replace(Some(selector));
         anew.force_update();
     })
-}
-
-#[derive(Properties, PartialEq)]
-struct ShowMeProps {
-    button: NodeRef,
-}
-
-#[component]
-fn ShowMe(props: &ShowMeProps) -> Html {
-    let lab = use_lab();
-    let onclick = Callback::from(move |_: MouseEvent| lab.show_me());
-    html! { <button type="button" class="btn main" {onclick} ref={props.button.clone()}>{ "Show me" }</button> }
 }
 
 #[derive(Properties, PartialEq)]

@@ -9,10 +9,10 @@ use crate::{state::context::use_lab, views::widgets::text::filled};
 #[component]
 pub(super) fn Number(props: &AnswerProps) -> Html {
     let lab = use_lab();
-    let AnswerProps { active, question } = props;
+    let AnswerProps { active, question, .. } = props;
     let oninput = Callback::from(move |event: InputEvent| {
         let typed = event.target_dyn_into::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default();
-        lab.draft(|draft| draft.typed = typed);
+        lab.draft(&|draft| draft.typed.clone_from(&typed));
     });
     let typed = active.draft.typed.trim().parse::<i64>().ok();
     // Explain an incorrect value only if the learner entered it.
@@ -20,12 +20,12 @@ pub(super) fn Number(props: &AnswerProps) -> Html {
     html! {
         <>
             <label class="number"><span>{ "Your number" }</span>
-                <input type="text" inputmode="numeric" autocomplete="off" maxlength="12" value={active.draft.typed.clone()} disabled={active.locked} {oninput} />
+                <input type="text" inputmode="numeric" autocomplete="off" maxlength="12" value={active.draft.typed.clone()} disabled={!active.is_open()} {oninput} />
             </label>
-            if !active.locked && typed.is_none() && !active.draft.typed.trim().is_empty() {
+            if active.is_open() && typed.is_none() && !active.draft.typed.trim().is_empty() {
                 <p class="small dim" role="status">{ "Enter a whole number, using digits only." }</p>
             }
-            if active.locked {
+            if !active.is_open() {
                 { for shown.map(|option| html! {
                     <div key={option.name.clone()} class={if option.right { "option happened" } else { "option missed" }}>
                         <span class="what">{ filled(&option.text) }</span>

@@ -9,11 +9,11 @@ use crate::{base::icon::Icon, state::context::use_lab, views::widgets::text::fil
 #[component]
 pub(super) fn Order(props: &AnswerProps) -> Html {
     let lab = use_lab();
-    let AnswerProps { active, question } = props;
+    let AnswerProps { active, question, .. } = props;
     let moved = use_state(String::new);
     let focus = use_focus_soon();
     let put = &active.draft.chosen;
-    if active.locked {
+    if !active.is_open() {
         let rows = question.in_order().into_iter().enumerate().map(|(place, i)| {
             let (option, stood) = (&question.options[i], put.iter().position(|other| *other == i).unwrap_or_default());
             let (class, feedback) = match stood == place {
@@ -33,7 +33,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
             let to = if later { place + 1 } else { place.wrapping_sub(1) };
             let onclick = Callback::from(move |_: MouseEvent| {
                 if to < count {
-                    lab.draft(|draft| draft.shift(place, later));
+                    lab.draft(&|draft| draft.shift(place, later));
                     moved.set(format!("{text}: now in position {} of {count}", to + 1));
                     // An element that moves in the list loses the focus, so restore it.
                     focus.emit(format!("[data-move=\"{name}-{}\"]", way(later)));

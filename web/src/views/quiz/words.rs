@@ -14,10 +14,10 @@ pub(super) fn OwnWords(props: &AnswerProps) -> Html {
         let lab = lab.clone();
         Callback::from(move |event: InputEvent| {
             let typed = event.target_dyn_into::<HtmlTextAreaElement>().map(|area| area.value()).unwrap_or_default();
-            lab.draft(|draft| draft.typed = typed);
+            lab.draft(&|draft| draft.typed.clone_from(&typed));
         })
     };
-    let compare = Callback::from(move |_: MouseEvent| lab.draft(|draft| draft.is_submitted = true));
+    let compare = Callback::from(move |_: MouseEvent| lab.draft(&|draft| draft.is_submitted = true));
     html! {
         <>
             <label class="words"><span>{ "In your own words" }</span>
@@ -25,7 +25,7 @@ pub(super) fn OwnWords(props: &AnswerProps) -> Html {
             </label>
             if draft.is_submitted {
                 <p class="small dim" role="status">{ "Select the statements that your answer included. Some of them are misconceptions." }</p>
-                <Choices active={props.active.clone()} question={props.question.clone()} />
+                <Choices ..props.clone() />
             } else {
                 <button type="button" class="btn" disabled={draft.typed.trim().is_empty()} onclick={compare}>{ "Compare with the key points" }</button>
             }

@@ -8,11 +8,7 @@ use yew::prelude::*;
 
 use crate::{
     base::{icon::Glyph, pace},
-    state::{
-        context::use_lab,
-        lab::{QuizStage, Snapshot},
-        model,
-    },
+    state::{context::use_lab, lab::Snapshot, model},
 };
 
 #[derive(Properties, PartialEq)]
@@ -46,8 +42,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
 
     // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster. And it
     // would answer some questions of a quiz.
-    let has_question = snapshot.quiz.as_ref().is_some_and(|quiz| quiz.stage == QuizStage::Open);
-    if has_question || snapshot.hides_fault() {
+    if snapshot.hides_diagnosis() {
         return html! {
             <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
         };

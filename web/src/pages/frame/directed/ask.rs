@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::directed::{self, Captions, Direction, Knob, Outcome};
+use lab_lessons::directed::{self, Captions, Direction, Knob};
 use yew::prelude::*;
 
 use super::{
@@ -13,16 +13,15 @@ use crate::{
     base::icon::Glyph,
     state::{
         context::use_lab,
-        lab::{DirectedView, Lab, StepPhase},
+        lab::{ActiveQuestion, DirectedView, Lab, StepPhase},
         settings::less_motion,
     },
-    views::widgets::text::filled,
+    views::{
+        quiz::{self, Layout, QuestionForm},
+        widgets::text::filled,
+    },
 };
 
-/// Options up to this length stand side by side.
-const SHORT_LETTERS: usize = 9;
-/// Options of up to this length together also leave space for the remarks on them.
-const TERSE_LETTERS: usize = 8;
 /// The number of missed tries after which a hint is offered.
 const MISSES: usize = 2;
 const INVALID_KNOB: &str = ".dr-knob [aria-invalid]";
@@ -61,8 +60,8 @@ impl Primary {
             _ if !view.faults.is_empty() => Self::Repair,
             _ if view.is_borrowed => Self::Next,
             StepPhase::Ready if direction.play.is_some() => Self::Run(next_try()),
-            StepPhase::Ready if direction.is_prediction() && view.choice.is_none() => Self::Choose,
-            StepPhase::Ready if direction.is_prediction() && !view.is_locked => Self::LockIn,
+            StepPhase::Ready if view.prediction.as_ref().is_some_and(|it| !it.is_answered()) => Self::Choose,
+            StepPhase::Ready if view.is_predicting() => Self::LockIn,
             StepPhase::Ready if view.control.is_some() => Self::Run(line("instruction").trim_end_matches('.').into()),
             StepPhase::Ready => Self::Run(line("button")),
             StepPhase::Started if view.span.is_none() => Self::Wait,
@@ -90,7 +89,7 @@ impl Primary {
     fn press(&self, lab: &Lab, step: usize, view: &DirectedView) {
         match self {
             Self::Choose => focus(".dr-options input"),
-            Self::LockIn => lab.lock_in_choice(),
+            Self::LockIn => lab.lock_in(),
             Self::Run(_) | Self::Watch | Self::Begin if exists(INVALID_KNOB) => focus(INVALID_KNOB),
             Self::Run(_) | Self::Watch => lab.perform_step(),
             Self::Begin => lab.begin_timed_try(),
@@ -111,7 +110,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     let hinted = use_state_eq(|| None::<(usize, usize)>);
     let is_first = use_mut_ref(|| true);
     use_effect_with(
-        (step, view.phase, view.is_locked, view.control.is_some()),
+        (step, view.phase, view.prediction.is_some() && !view.is_predicting(), view.control.is_some()),
         move |(_, phase, is_locked, has_control)| {
             // The control appears or disappears under the keyboard's focus.
             let active = gloo::utils::document().active_element();
@@ -161,7 +160,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
             (Html::default(), html! { { "This step repeats a run, so it needs the simulator." } })
         }
         () if direction.play.is_some() => target(&lab, &captions, direction, view, is_hinted),
-        () if direction.is_prediction() => (question(&lab, &captions, direction, view), verdict(&captions, view)),
+        () if let Some(active) = &view.prediction => prediction(active, &captions, view),
         () if matches!(primary, Primary::Run(_)) && view.control.is_none() => {
             (Html::default(), filled(&view.variables.fill(captions.line("instruction").unwrap_or_default())))
         }
@@ -196,76 +195,14 @@ fn has_moment(direction: &Direction) -> bool {
     direction.play.iter().flat_map(|play| &play.knobs).any(Knob::is_moment)
 }
 
-fn question(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &DirectedView) -> Html {
-    let options = captions.options(direction, &view.variables);
-    let is_short = options.iter().all(|(_, text)| text.chars().count() <= SHORT_LETTERS);
-    let is_terse = options.iter().map(|(_, text)| text.chars().count()).sum::<usize>() <= TERSE_LETTERS;
-    let is_open = !view.is_locked && view.phase == StepPhase::Ready;
-    let option = |(name, text): &(String, String)| {
-        let is_chosen = view.choice.as_ref() == Some(name);
-        let is_right = view.outcome.as_ref().map(|outcome| outcome.holding.contains(name));
-        let (class, remark) = match (is_right, is_chosen) {
-            (Some(true), _) => ("is-right", "What happened"),
-            (Some(false), true) => ("is-wrong", "You"),
-            (None, true) => ("is-chosen", if is_open { "" } else { "Your prediction" }),
-            _ if is_open => ("", ""),
-            _ => ("is-other", ""),
-        };
-        let lab = lab.clone();
-        let choice = name.clone();
-        html! {
-            <label key={name.clone()} {class}>
-                <input type="radio" name="prediction" checked={is_chosen} disabled={!is_open} onchange={move |_| lab.choose(&choice)} />
-                if is_right == Some(true) { <Glyph name="done" /> }
-                <span>{ filled(text) }</span>
-                if !remark.is_empty() { <small>{ remark }</small> }
-            </label>
-        }
-    };
-    let now = match view.phase {
-        _ if is_open => 0,
-        StepPhase::Ready | StepPhase::Started => 1,
-        StepPhase::Done => 2,
-    };
-    let beat = |(at, name): (usize, &'static str)| {
-        let glyph = ["done", "half", "todo"][(at.cmp(&now) as isize + 1) as usize];
-        html! { <li aria-current={(at == now).then_some("step")}><Glyph name={glyph} />{ name }</li> }
-    };
-    let lab = lab.clone();
-    let onsubmit = move |event: SubmitEvent| {
-        event.prevent_default();
-        lab.lock_in_choice();
-    };
-    html! {
-        <form class={classes!("dr-question", (!is_open).then_some("is-locked"))} aria-label="Question" {onsubmit}>
-            <ol class="dr-beats">{ for ["Predict", "Do it", "Result"].into_iter().enumerate().map(beat) }</ol>
-            <fieldset>
-                <legend>{ filled(&view.variables.fill(captions.line("question").unwrap_or_default())) }</legend>
-                <div class={classes!("dr-options", is_short.then_some("is-short"), is_terse.then_some("is-terse"))}>{ for options.iter().map(option) }</div>
-            </fieldset>
-            // Lets Enter submit the form.
-            <button hidden=true />
-        </form>
-    }
-}
-
-/// Renders the reply to the option that the learner chose.
-fn verdict(captions: &Captions<'_>, view: &DirectedView) -> Html {
-    let Some((outcome, choice)) = view.outcome.as_ref().zip(view.choice.as_ref()) else { return Html::default() };
-    let reply =
-        captions.named("option", choice, &view.variables).and_then(|mut fields| fields.pop()).unwrap_or_default();
-    let (class, word) = match &outcome.holding[..] {
-        // A real cluster's timing can give a result that the lesson did not foresee.
-        [] => return html! { { "None of the options happened on this cluster." } },
-        holding if holding.contains(choice) => ("is-good", "Correct."),
-        _ => ("is-bad", "Not quite."),
-    };
-    judgement(class, word, reply, outcome)
-}
-
-fn judgement(class: &'static str, word: &'static str, reply: &str, outcome: &Outcome) -> Html {
-    let values = result_values(reply, &outcome.variables);
-    html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
+/// Renders a prediction and its verdict.
+fn prediction(active: &ActiveQuestion, captions: &Captions<'_>, view: &DirectedView) -> (Html, Html) {
+    let reply = active.choice().and_then(|choice| captions.named("option", &choice.name, &view.variables)?.pop());
+    let values = reply.zip(view.outcome.as_ref()).map(|(reply, outcome)| result_values(reply, &outcome.variables));
+    (
+        html! { <QuestionForm active={active.clone()} layout={Layout::Step} /> },
+        html! { if let Some(values) = values { <span data-values={values}>{ quiz::status(active, Layout::Step) }</span> } },
+    )
 }
 
 /// Renders a free step's target, and the reply to the try on screen or else the hint.
@@ -289,7 +226,8 @@ fn target(
         Some(outcome) => {
             let reply = outcome.holding.first().map(|name| captions.first("reply", name)).unwrap_or_default();
             let (class, word) = if is_met { ("is-good", "Target met.") } else { ("is-bad", "Not yet.") };
-            judgement(class, word, reply, outcome)
+            let values = result_values(reply, &outcome.variables);
+            html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
         }
         None if has_moment(direction) && !less_motion() => {
             "While the try runs, press a button in the picture at the right moment.".into()

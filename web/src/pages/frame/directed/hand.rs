@@ -31,7 +31,7 @@ pub(super) fn controls(
     }
     let Some(play) = &direction.play else {
         let is_open = view.phase == StepPhase::Ready && !view.is_altered && view.faults.is_empty();
-        let is_due = is_open && (view.is_locked || !direction.is_prediction());
+        let is_due = is_open && !view.is_predicting();
         let lab = lab.clone();
         let button = button(&view.variables.fill(label), is_due, None, Callback::from(move |_| lab.perform_step()));
         controls.extend(view.control.clone().map(|row| (row, button)));

@@ -20,7 +20,13 @@ const SETTLING_MS: u64 = 2000;
 pub(super) struct LiveEnding {
     at: Time,
     picture: Rc<Picture>,
-    outcome: Outcome,
+    pub outcome: Outcome,
+}
+
+impl LiveEnding {
+    pub(super) fn is_settled(&self, now: Time) -> bool {
+        now.ms_since(self.at) > SETTLING_MS
+    }
 }
 
 impl Course {
@@ -28,7 +34,6 @@ impl Course {
         let step = self.progress.step;
         let lesson = &self.lesson;
         let progress = &self.progress;
-        let prediction = self.prediction_key();
         let is_done = !self.is_step_open();
         let direction = directed::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
         let (Some(director), Some(direction)) = (&mut self.director, direction) else { return };
@@ -40,9 +45,6 @@ impl Course {
         if is_done && now.ms_since(at) <= SETTLING_MS {
             let picture = Rc::new(Plan::new(lesson, opening.clone(), progress).draw(lesson, progress, true));
             let outcome = Outcome::of(lesson, direction, progress);
-            if let Some((choice, is_right)) = self.progress.evidence.learner.answers.get_mut(&prediction) {
-                *is_right = outcome.holding.contains(choice);
-            }
             *ending = Some(LiveEnding { at, picture, outcome });
         }
     }

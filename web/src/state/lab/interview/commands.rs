@@ -4,7 +4,7 @@ use lab_lessons::interview::InterviewOptions;
 use wasm_bindgen_futures::spawn_local;
 
 use super::Interview;
-use crate::state::lab::{Lab, State};
+use crate::state::lab::{Lab, Mode, State};
 
 impl Lab {
     /// Downloads the questions for a practice interview in the background, and then starts the interview. `options` holds
@@ -32,7 +32,7 @@ impl Lab {
 
     pub(in crate::state::lab) fn start_interview(&self, interview: Interview) {
         self.change(|state| {
-            state.interview = Some(interview);
+            state.mode = Mode::Interview(Box::new(interview));
             state.open_interview_turn();
         });
     }
@@ -40,7 +40,7 @@ impl Lab {
     /// Applies `edit` to the current interview, if there is one, and saves it to storage.
     fn edit_interview(&self, edit: impl FnOnce(&mut Interview)) {
         self.change(|state| {
-            if let Some(interview) = &mut state.interview {
+            if let Some(interview) = state.mode.interview_mut() {
                 edit(interview);
                 interview.save();
             }
@@ -69,7 +69,7 @@ impl Lab {
 
     pub(crate) fn next_question(&self, wants_follow_up: bool) {
         self.change(|state| {
-            let Some(interview) = &mut state.interview else { return };
+            let Some(interview) = state.mode.interview_mut() else { return };
             interview.advance(state.course.as_ref(), wants_follow_up);
             state.open_interview_turn();
         });
@@ -77,7 +77,7 @@ impl Lab {
 
     pub(crate) fn end_interview(&self) {
         self.change(|state| {
-            let Some(interview) = &mut state.interview else { return };
+            let Some(interview) = state.mode.interview_mut() else { return };
             interview.end();
             state.open_interview_turn();
         });

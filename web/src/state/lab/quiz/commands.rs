@@ -1,0 +1,146 @@
+//! The commands of "Quiz me", and the choice between a question and a hidden fault.
+
+use std::cell::Cell;
+
+use gloo::timers::callback::Timeout;
+use lab_lessons::cluster_quiz::{self, Preferences};
+
+use super::{Mode, Mystery, QuizStage, State};
+use crate::{
+    base::luck,
+    state::{
+        lab::Lab,
+        library,
+        memory::{HIDDEN_FAULT, Memory},
+        model,
+    },
+};
+
+/// On a healthy simulation, one question in this many is to find a hidden fault.
+const HIDDEN_FAULT_EVERY: usize = 6;
+/// The time in which the page shows that it is working, before a fork blocks it.
+const PAINT_MS: u32 = 20;
+
+thread_local! {
+    /// Whether the next Sandbox or live cluster opens with a question.
+    static IS_WANTED: Cell<bool> = const { Cell::new(false) };
+}
+
+impl State {
+    fn pose_question(&mut self, preferences: &Preferences) {
+        let Some(quiz) = self.mode.quiz_mut().filter(|quiz| quiz.stage == QuizStage::Preparing) else { return };
+        let view = self.backend.view();
+        let is_healthy =
+            model::is_fault_free(&view) && preferences.diagnosis.iter().all(|it| it.concerns(&view).is_empty());
+        if is_healthy && quiz.count.is_multiple_of(HIDDEN_FAULT_EVERY) {
+            let hidden = self.hide_fault(preferences.seed);
+            if hidden.is_ok() {
+                return;
+            }
+        }
+
+        let Some(quiz) = self.mode.quiz_mut() else { return };
+        self.playback.pause();
+        match quiz.pose(&self.backend, preferences) {
+            Ok(true) => {}
+            Ok(false) => match Mystery::select(&self.backend, preferences.seed) {
+                Ok(_) => quiz.stage = QuizStage::Exhausted,
+                Err(why) => quiz.withdraw(&format!("There is nothing more to ask until this cluster changes. {why}")),
+            },
+            Err(why) => quiz.withdraw(&why),
+        }
+    }
+}
+
+impl Lab {
+    /// Poses a question about the learner's cluster.
+    pub(crate) fn quiz_me(&self) {
+        self.change(State::clear_question);
+        let lab = self.clone();
+        wasm_bindgen_futures::spawn_local(async move {
+            library::fetch([cluster_quiz::NAME]).await;
+            let pose = move || {
+                let preferences = lab.preferences(luck::seed(), None);
+                lab.change(|state| state.pose_question(&preferences));
+            };
+            Timeout::new(PAINT_MS, pose).forget();
+        });
+    }
+
+    /// Poses a stored question again. The cluster must be the stored one, and the bank loaded.
+    pub(in super::super) fn ask_again(&self, kind: &str, seed: u64) -> Result<(), String> {
+        self.change(State::clear_question);
+        let preferences = self.preferences(seed, Some(kind.into()));
+        self.change(|state| {
+            let Some(quiz) = state.mode.quiz_mut() else { return Ok(()) };
+            quiz.is_review = true;
+            if kind == HIDDEN_FAULT {
+                return state.hide_fault(seed);
+            }
+            let is_posed = quiz.pose(&state.backend, &preferences)?;
+            if is_posed { Ok(()) } else { Err(format!("the question {kind:?} does not apply to its stored cluster")) }
+        })
+    }
+
+    fn preferences(&self, seed: u64, kind: Option<String>) -> Preferences {
+        Preferences {
+            seed,
+            kind,
+            due: Memory::load().due(js_sys::Date::now()),
+            diagnosis: Some(self.present_diagnosis()),
+        }
+    }
+
+    /// Leaves the lesson for the Sandbox or the live view of its cluster, and poses a question there.
+    pub(crate) fn quiz_me_afterwards(&self) {
+        match if self.is_live() { Ok("live".into()) } else { self.share() } {
+            Ok(address) => {
+                IS_WANTED.set(true);
+                let _ = gloo::utils::window().location().set_hash(&address);
+            }
+            Err(why) => self.notify_error(why),
+        }
+    }
+
+    /// Poses that question, once the cluster has been replayed or has connected.
+    pub(crate) fn quiz_me_if_wanted(&self) {
+        if IS_WANTED.take() {
+            self.quiz_me();
+        }
+    }
+
+    /// Poses the question of which fault a copy of the simulation has just been given.
+    pub(crate) fn break_something(&self) {
+        self.change(|state| {
+            state.clear_question();
+            let hidden = state.hide_fault(luck::seed());
+            if let (Err(why), Some(quiz)) = (hidden, state.mode.quiz_mut()) {
+                quiz.withdraw(&why);
+            }
+        });
+    }
+
+    /// Makes the copy on screen the learner's own cluster, and poses the next question about that.
+    pub(crate) fn continue_from_copy(&self) {
+        self.change(|state| state.mode.quiz_mut().map(|quiz| quiz.own = None));
+        self.quiz_me();
+    }
+
+    /// Poses the prediction whose action starts the real node that an earlier one has killed.
+    pub(crate) fn predict_restoration(&self) {
+        self.change(|state| state.mode.quiz_mut().map(|quiz| quiz.history.skip_to_restoration()));
+        self.quiz_me();
+    }
+
+    /// Ends the quiz. If that would leave a real node down, the first call only says so.
+    pub(crate) fn end_quiz(&self) {
+        self.change(|state| {
+            let has_warned = state.mode.quiz().is_some_and(|quiz| quiz.stage == QuizStage::Leaving);
+            state.clear_question();
+            match state.mode.quiz_mut() {
+                Some(quiz) if !has_warned => quiz.stage = QuizStage::Leaving,
+                _ => state.mode = Mode::Own,
+            }
+        });
+    }
+}
