@@ -72,12 +72,15 @@ pub fn Announcer(AnnouncerProps { snapshot, focus }: &AnnouncerProps) -> Html {
     let has_stepped = snapshot.jumps != log.jumps && snapshot.now != log.now && !snapshot.is_animated;
     log.jumps = snapshot.jumps;
     log.now = snapshot.now;
-    if has_stepped
+    if snapshot.hides_diagnosis() {
+        // The log can be read again, and its earlier sentences explain what the question asks.
+        log.announcements.clear();
+    } else if has_stepped
         && let Some(text) = lab.history(|history| Some(history.until(snapshot.now).last()?.text(&*snapshot.view)))
     {
         log.add(text);
     }
-    if let Some(focus) = focus {
+    if let Some(focus) = focus.as_ref().filter(|_| !snapshot.hides_diagnosis()) {
         log.follow(&callouts(&lab, snapshot, focus), snapshot.is_animated);
     }
 

@@ -49,6 +49,22 @@ pub struct Group {
 }
 
 impl Group {
+    /// Removes the words that say why the group or a member does not read. Assignments, offsets and processes remain.
+    pub(crate) fn remove_explanations(&mut self) {
+        self.step.clear();
+        for member in &mut self.members {
+            member.words = match member.process {
+                ProcessState::Down => "down",
+                ProcessState::Paused => "paused",
+                ProcessState::Stopping => "stopping",
+                ProcessState::Alive if self.group_type == GroupType::Share => continue,
+                ProcessState::Alive => "",
+            }
+            .into();
+            member.shares.iter_mut().for_each(|share| share.words.clear());
+        }
+    }
+
     /// Returns the glossary term for `generation` in this type of group.
     pub fn epoch_name(&self) -> &'static str {
         if self.group_type.is_classic() { "generation" } else { "group epoch" }

@@ -40,6 +40,10 @@ impl Cx<'_> {
             Standing::Elected => ("is-leader", crown, "Elected"),
             Standing::Outgoing => ("", Some("crown-hollow"), "Outgoing"),
             Standing::Leader => ("is-leader", crown, if is_elected { "Elected" } else { "Leader" }),
+            // The broker's own claim is evidence, but that it is stale is the diagnosis.
+            Standing::StaleLeader if self.props.snapshot.hides_diagnosis() => {
+                ("is-bad", Some("crown-hollow"), "Leader")
+            }
             Standing::StaleLeader => {
                 ("is-bad is-stale", Some("crown-hollow"), if is_chip { "Stale" } else { "Stale leader" })
             }
@@ -96,7 +100,7 @@ impl Cx<'_> {
                 format!("Last stable offset {}", replica.last_stable_offset)
             }
             Standing::Leader => format!("High watermark {}", replica.high_watermark),
-            _ if diverged > 0 => {
+            _ if diverged > 0 && !self.props.snapshot.hides_diagnosis() => {
                 format!("{diverged}{} diverged", if diverged == replica.tail.len() { "+" } else { "" })
             }
             Standing::OutOfSync | Standing::Adding if behind > 0 => format!("{behind} behind"),

@@ -169,7 +169,7 @@ impl Cx<'_> {
                 <b><span>{ &name.topic }</span>{ format!("-{}", name.partition) }</b>
                 if !self.is_calm() { <small class="mp-replicas">{ replicas }</small> }
                 if !self.is_quiet(name) || problem(partition).is_some() { <small class="mp-isr">{ isr }</small> }
-                <button aria-label={open_label(name, problem(partition))} onclick={self.on_press(Subject::Partition(name.clone()), Scene::Replication, Some(name))}
+                <button aria-label={open_label(name, problem(partition).filter(|_| !self.props.snapshot.hides_diagnosis()))} onclick={self.on_press(Subject::Partition(name.clone()), Scene::Replication, Some(name))}
                     title={format!("{purpose}. {facts}, leader epoch {}.", model::number_or_unknown(partition.leader_epoch))} />
             </div>
         }

@@ -52,7 +52,10 @@ impl Cx<'_> {
 
     fn group(&self, group: &Group, is_first: bool) -> Html {
         let noun = if group.group_type == GroupType::Share { "Share group" } else { "Group" };
+        let is_plain = self.props.snapshot.hides_diagnosis();
         let state = match group.coordinator {
+            None if is_plain => String::new(),
+            Some(_) if is_plain && group.members.is_empty() => epoch(group),
             _ if !group.step.is_empty() => format!("{}: {}", group.state.name(), group.step),
             Some(_) => format!("{}, {}", group.state.name(), epoch(group)),
             None => "No members yet".to_owned(),
@@ -80,7 +83,7 @@ impl Cx<'_> {
                 <div class="cl-rest">
                     { more }{ group.status.filter(|it| *it != LagStatus::Ok || !self.is_calm()).map(|it| status(it, "dr-chip", "is-bad")) }
                     if !group.unread.is_empty() && (!self.is_calm() || group.step.is_empty()) && !self.shown.contains(&Section::Queues) {
-                        <div class="cl-unread"><b>{ "No consumer" }</b>{ self.lines(&group.unread, MEMBER_LINES) }</div>
+                        <div class="cl-unread">if !is_plain { <b>{ "No consumer" }</b> }{ self.lines(&group.unread, MEMBER_LINES) }</div>
                     }
                 </div>
             </section>

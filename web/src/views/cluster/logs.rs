@@ -106,7 +106,8 @@ impl Cx<'_> {
             let replica = self.view.replica(*id, &partition.name);
             let standing = Standing::of(self.view, open, *id);
             let condition = node.and_then(|node| self.condition(node)).filter(|_| standing != Standing::StaleLeader);
-            let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
+            let (state, tone) =
+                condition.unwrap_or_else(|| role(open, *id, standing, self.props.snapshot.hides_diagnosis()));
             let party = Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
             let mut log = self.log(open, Some(*id), replica, axis);
             log.has_flags = index == 0;
@@ -398,13 +399,14 @@ impl Cx<'_> {
 }
 
 /// Returns the role of the replica on a broker that is serving.
-fn role(headline: &Headline, broker: NodeId, standing: Standing) -> (String, Tone) {
+fn role(headline: &Headline, broker: NodeId, standing: Standing, hides_diagnosis: bool) -> (String, Tone) {
     let (state, tone) = match standing {
         Standing::Adding => ("Being added", Tone::Absent),
         Standing::NoLog => ("No log", Tone::Bad),
         Standing::Elected => ("Elected", Tone::Leader),
         Standing::Outgoing => ("Outgoing leader", Tone::Plain),
         Standing::Leader => ("Leader", Tone::Leader),
+        Standing::StaleLeader if hides_diagnosis => ("Leader", Tone::Bad),
         Standing::StaleLeader => ("Stale leader", Tone::Bad),
         Standing::Removing => ("Being removed", Tone::Plain),
         Standing::InSync => ("Follower", Tone::Plain),

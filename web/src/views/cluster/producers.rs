@@ -58,6 +58,7 @@ impl Cx<'_> {
         let is_retrying = producer.batches.iter().any(|batch| batch.attempts > u32::from(batch.in_flight));
         let when = if is_retrying { Some("Retrying") } else { (producer.failed > 0).then_some("Last error") };
         let exception = producer.failure.as_ref().map(|it| &it.exception).or(producer.last_error.as_ref());
+        let exception = exception.filter(|_| !self.props.snapshot.hides_diagnosis());
         let error = when.zip(exception).map(|(when, exception)| format!("{when}: {exception}"));
 
         let acks = html! { <AcksChoice producer={producer.id} name={name.clone()} acks={producer.acks.clone()} /> };
@@ -102,7 +103,7 @@ impl Cx<'_> {
     fn lost(&self, producer: &ProducerView) -> Option<u64> {
         let lost = self.lab.narratives(|narratives| narratives.lost(self.view.at, Some(producer.id)));
         // In a question or an incident, the loss may be what the learner has to work out.
-        lost.filter(|_| self.lesson.is_none())
+        lost.filter(|_| self.lesson.is_none() && !self.props.snapshot.hides_diagnosis())
     }
 
     /// Draws the most alarming count that is not zero.

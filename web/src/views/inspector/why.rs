@@ -35,6 +35,9 @@ pub struct WhyProps {
 pub fn Why(props: &WhyProps) -> Html {
     let lab = use_lab();
     let whole = use_state(|| false);
+    if props.snapshot.hides_diagnosis() {
+        return html! { <p class="why mid">{ "The causes are hidden until you answer." }</p> };
+    }
     let Some((question, start)) = question(&lab, props) else {
         return html! { <p class="why mid">{ "No events for this selection yet. Press Play, or select an event." }</p> };
     };

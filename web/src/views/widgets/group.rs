@@ -63,7 +63,11 @@ pub fn count(lag: Option<i64>) -> String {
 pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
     let lab = use_lab();
     let mut groups = lab.history(|history| groups(&snapshot.view, history.until(snapshot.now)));
-    lab.judge_lag(&mut groups, snapshot.view.at);
+    if snapshot.hides_diagnosis() {
+        groups.iter_mut().for_each(Group::remove_explanations);
+    } else {
+        lab.judge_lag(&mut groups, snapshot.view.at);
+    }
     groups
 }
 
