@@ -11,6 +11,7 @@
 //! - `#report`: The report of `chaos` that you have opened.
 //! - `#interview`, `#question=LESSON/NAME`: Interview practice, or one question.
 //! - `#question=LESSON`: The questions that test you out of a lesson.
+//! - `#review=CONCEPT`, `#review=N`: Your latest question about a concept, or result N of your last interview, again.
 //! - `#design`, `#design=NAME`: The system-design exercises, or one of them: `payments`, `activity-tracking` or
 //!   `notifications`.
 //! - `#handbook`, `#handbook=MODULE`: The handbook, or a module such as `consumer-groups`. Append `/NAME` for one
@@ -65,7 +66,7 @@ impl Section {
         match address.split_once('=').map_or(address, |(name, _)| name) {
             "" if address.is_empty() => Self::Home,
             "course" | "lesson" | "live&lesson" | "challenges" | "challenge" | "report" => Self::Course,
-            "interview" | "question" | "design" => Self::Interview,
+            "interview" | "question" | "review" | "design" => Self::Interview,
             "handbook" => Self::Handbook,
             "live" | "topics" | "topic" | "groups" | "group" | "schemas" => Self::Live,
             _ => Self::Sandbox,
@@ -96,6 +97,30 @@ impl Document {
             ("design", name) => Some(Self::Design(name.into())),
             ("handbook", place) => Some(Self::Handbook(place.into())),
             _ => None,
+        }
+    }
+}
+
+/// The questions that `#review=` asks again.
+pub(crate) enum Review {
+    /// The result with this index in the stored interview.
+    Result(usize),
+    /// The latest question about each concept. Only open questions are asked several at a time.
+    Concepts(Vec<String>),
+}
+
+impl Review {
+    pub(crate) fn of(place: &str) -> Self {
+        match place.parse::<usize>() {
+            Ok(number @ 1..) => Self::Result(number - 1),
+            _ => Self::Concepts(place.split(',').map(decode).collect()),
+        }
+    }
+
+    pub(crate) fn address(&self) -> String {
+        match self {
+            Self::Result(index) => format!("#review={}", index + 1),
+            Self::Concepts(all) => format!("#review={}", Vec::from_iter(all.iter().map(|it| encode(it))).join(",")),
         }
     }
 }
@@ -147,7 +172,7 @@ impl Browse {
             || address.trim_start_matches('#').split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
         let value = |name: &str| {
             let (_, value) = pairs().find(|(key, value)| *key == name && !value.is_empty())?;
-            Some(js_sys::decode_uri_component(value).map_or_else(|_| value.to_owned(), String::from))
+            Some(decode(value))
         };
         match pairs().next()?.0 {
             "topics" | "topic" => Some(Self::Topics(TopicPlace {
@@ -194,6 +219,10 @@ pub(crate) fn subject_address(subject: &str, version: Option<i32>) -> String {
 /// Percent-encodes `text` for a part of a URL.
 pub(crate) fn encode(text: &str) -> String {
     js_sys::encode_uri_component(text).into()
+}
+
+fn decode(text: &str) -> String {
+    js_sys::decode_uri_component(text).map_or_else(|_| text.to_owned(), String::from)
 }
 
 /// Opens the page with the URL fragment `address`.

@@ -175,3 +175,44 @@ impl Memory {
         self.answers.drain(..self.answers.len().saturating_sub(count));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    fn answer(lesson: &str, number: usize, right: bool) -> Answer {
+        let quiz = format!("q{number}");
+        Answer { lesson: lesson.into(), concept: quiz.clone(), quiz, right, ..Answer::default() }
+    }
+
+    fn with_details(number: usize) -> Answer {
+        let origin = Some(Origin::Run { session: "s".repeat(MAX_ORIGIN_BYTES / 2), seed: u64::MAX });
+        let stem = format!("{}. Why?", "é".repeat(MAX_STEM_CHARS));
+        Answer { origin, stem, scoring: Scoring::Untaught, taught_in: "isr".into(), ..answer("cluster", number, false) }
+    }
+
+    #[test]
+    fn repeated_answers_and_the_oldest_clusters_are_evicted_first() {
+        let mut memory = Memory { answers: (0..3).map(with_details).collect(), ..Memory::default() };
+        memory.answers.extend(vec![answer("keys", 9, true); MAX_STORED_ANSWERS]);
+        memory.limit_answers();
+
+        assert_eq!(memory.answers.len(), MAX_STORED_ANSWERS);
+        let kept = Vec::from_iter(memory.answers[..3].iter().map(|it| (&*it.stem, it.origin.is_some())));
+        assert_eq!(kept, [("Why?", false), ("Why?", true), ("Why?", true)]);
+    }
+
+    #[test]
+    fn a_file_keeps_the_details_and_does_not_repeat_a_corrected_answer() {
+        let mut memory = Memory { answers: vec![with_details(0)], ..Memory::default() };
+        let (file, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
+        assert_eq!(file, memory);
+
+        memory.answers.push(Answer { at_ms: 1.0, ..answer("cluster", 0, true) });
+        memory.limit_answers();
+        memory.add(file);
+        assert_eq!(Vec::from_iter(memory.answers.iter().map(|it| it.origin.is_some())), [false, false]);
+    }
+}

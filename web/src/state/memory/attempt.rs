@@ -1,9 +1,12 @@
 //! The stored state of an interview: its questions, the learner's place in it, the results and the clock.
 
-use lab_lessons::interview::{Item, Round, Turn};
+use lab_lessons::{
+    answers,
+    interview::{Item, Round, Turn},
+};
 use serde::{Deserialize, Serialize};
 
-use super::Answer;
+use super::{Answer, Origin};
 
 /// The stored state of one practice interview: its questions, results and clock. It is kept after the last question, so
 /// that its result page can be opened again.
@@ -15,9 +18,13 @@ pub struct InterviewAttempt {
     /// `rounds.len()` once the interview has ended.
     pub at: usize,
     pub second: bool,
-    /// The question about the cluster that comes after an open question's follow-up, while it is being asked.
+    /// The question about the cluster that comes before an open question's model answer, while it is being asked.
+    /// Up to 0.6.0 it came after the follow-up, so `second` is set with it in an interview of those releases.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cluster_question: Option<Item>,
+    /// The learner's answer to the open question, while `cluster_question` is being asked.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) held_answer: String,
     /// The learner's answers to the questions computed from a simulated cluster. `upgrade` uses them to fill in
     /// `outcomes`, which interviews saved by release 0.2.0 lack.
     pub answers: Vec<Answer>,
@@ -120,7 +127,40 @@ impl InterviewAttempt {
     /// Returns the result of the open question whose spoken follow-up is being asked.
     pub(crate) fn followed_up(&self) -> Option<&Outcome> {
         let is_current = self.second && self.cluster_question.is_none() && matches!(self.turn()?, Turn::Open { .. });
-        self.outcomes.iter().find(|outcome| is_current && outcome.round == self.at)
+        self.outcomes.iter().find(|outcome| is_current && outcome.round == self.at && !outcome.is_about_cluster)
+    }
+
+    /// Whether the current question is about the cluster, and the open question's model answer comes next.
+    pub(crate) fn holds_model_answer(&self) -> bool {
+        self.cluster_question.is_some() && !self.second
+    }
+
+    /// Returns the question of the outcome at `index`, in the form in which the review reopens it.
+    pub(crate) fn question_of(&self, index: usize) -> Option<Answer> {
+        let outcome = self.outcomes.get(index)?;
+        let mut question =
+            Answer { lesson: outcome.lesson.clone(), taught_in: outcome.lesson.clone(), ..Answer::default() };
+        match self.rounds.get(outcome.round)? {
+            Turn::Open { .. } if outcome.is_about_cluster => {
+                // Only `answers` names this question. It has an entry for each computed question that was not skipped.
+                let is_computed =
+                    |it: &Outcome| it.is_about_cluster || matches!(self.rounds.get(it.round), Some(Turn::Computed(_)));
+                let earlier = self.outcomes[..index].iter().filter(|it| is_computed(it) && !it.is_skipped).count();
+                return self.answers.get(earlier).cloned();
+            }
+            Turn::Open { open } => {
+                question.quiz.clone_from(open);
+                question.concept.clone_from(open);
+                question.level.clone_from(answers::get(open).map_or(&self.level, |model| &model.level));
+            }
+            Turn::Computed(round) => {
+                let item = round.second.as_ref().filter(|_| outcome.is_follow_up).unwrap_or(&round.first);
+                let Item { lesson, quiz, concept, level, .. } = item.clone();
+                question =
+                    Answer { lesson, quiz, concept, level, origin: Some(Origin::Item(item.clone())), ..question };
+            }
+        }
+        Some(question)
     }
 
     /// Whether the learner, rather than the page, scored `outcome`.
@@ -148,6 +188,7 @@ impl InterviewAttempt {
     /// next question.
     pub(crate) fn advance(&mut self, wants_follow_up: bool) {
         self.cluster_question = None;
+        self.held_answer.clear();
         self.second = wants_follow_up && self.has_follow_up();
         self.at = self.rounds.len().min(self.at + usize::from(!self.second));
     }

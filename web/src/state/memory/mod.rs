@@ -1,14 +1,15 @@
 //! The learner's progress between visits: one value in local storage, read and written only here. `file` exports and
-//! imports it, `read` parses it, `merged` moves it to merged lessons, `recall` schedules reviews, and `status` derives
-//! each lesson's state.
+//! imports it, `read` parses it, `merged` moves it to merged lessons, `recall` schedules reviews, `status` derives
+//! each lesson's state, and `readiness` each topic's.
 
 mod answer;
 mod attempt;
 mod file;
 mod merged;
 mod read;
+mod readiness;
 mod recall;
-pub(crate) mod released;
+mod released;
 pub mod run;
 mod status;
 
@@ -22,6 +23,7 @@ use yew::prelude::*;
 
 pub(crate) use answer::{Answer, HIDDEN_FAULT, Origin, Scoring};
 pub(crate) use attempt::{Clock, InterviewAttempt, Outcome};
+pub(crate) use readiness::{RECENT, Readiness, SOLID, Standing, Topic, level_gap};
 pub(crate) use status::Status;
 
 use crate::base::{

@@ -8,6 +8,7 @@ use lab_picture::Order;
 use rs_fsrs::{Card, FSRS, Rating};
 
 use super::{Answer, Memory};
+use crate::base::route::Review;
 
 impl Memory {
     /// Returns the concepts that the learner should review at `now_ms` (Unix milliseconds), each with an urgency score.
@@ -38,10 +39,22 @@ impl Memory {
         due.map(|(concept, card)| (concept.to_owned(), weight(card))).collect()
     }
 
+    /// Returns the latest answer about `concept`.
+    pub(crate) fn latest(&self, concept: &str) -> Option<&Answer> {
+        self.answers.iter().filter(|answer| answer.concept == concept).max_by(|a, b| a.at_ms.total_cmp(&b.at_ms))
+    }
+
+    /// Returns the answers whose questions `review` asks again.
+    pub(crate) fn reviewed(&self, review: &Review) -> Vec<Answer> {
+        match review {
+            Review::Result(index) => Vec::from_iter(self.attempt.as_ref().and_then(|it| it.question_of(*index))),
+            Review::Concepts(concepts) => concepts.iter().filter_map(|concept| self.latest(concept).cloned()).collect(),
+        }
+    }
+
     /// Returns the key points that the learner missed in their latest answer to the open question `id`.
     pub(crate) fn missed_points(&self, id: &str) -> &[String] {
-        let answers = self.answers.iter().filter(|answer| answer.quiz == id);
-        answers.max_by(|a, b| a.at_ms.total_cmp(&b.at_ms)).map_or(&[], |latest| &latest.missed)
+        self.latest(id).map_or(&[], |latest| &latest.missed)
     }
 }
 

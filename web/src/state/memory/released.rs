@@ -41,6 +41,6 @@ pub(super) fn complete(answer: &mut Answer) {
 }
 
 /// Returns the lesson that teaches a kind of 0.6.0.
-pub(crate) fn lesson_of(kind: &str) -> Option<&'static str> {
+fn lesson_of(kind: &str) -> Option<&'static str> {
     KINDS.iter().find(|(_, kinds)| kinds.split(' ').any(|it| it == kind)).map(|(lesson, _)| *lesson)
 }
