@@ -79,7 +79,7 @@ fn Opening(props: &ClusterProps) -> Html {
         use_effect_with((), move |()| {
             if !*is_here {
                 spawn_local(async move {
-                    library::fetch(library::missing(&address)).await;
+                    library::fetch_for(&address).await;
                     is_here.set(true);
                 });
             }

@@ -6,21 +6,38 @@ use std::collections::BTreeMap;
 use lab_common::sorted::SortedSet;
 use lab_lessons::{
     answers::{self, Answer},
-    cluster_quiz, course_entries, is_loaded, register,
+    cluster_quiz, course_entries,
+    interview::Turn,
+    is_loaded, register,
 };
 use serde::{Deserialize, de::DeserializeOwned};
 use wasm_bindgen::JsCast;
-use wasm_bindgen_futures::{JsFuture, spawn_local};
+use wasm_bindgen_futures::{JsFuture, future_to_promise, spawn_local};
 use web_sys::Response;
 use yew::prelude::*;
 
-use crate::{base::script::Script, state::memory::Memory};
+use crate::{
+    base::{route::Review, script::Script},
+    state::memory::Memory,
+};
 
 /// The id of the HTML element that lists the lesson files, which the page downloads on demand. Its content is JSON that
 /// maps each lesson name to a file name.
 const NAMES: &str = "lessons";
 /// The name of the file of model answers to interview questions, as listed in the page's index of downloadable files.
-const ANSWERS: &str = "asked.md";
+pub(crate) const ANSWERS: &str = "asked.md";
+
+/// The state of the downloads that a button has started.
+#[derive(Clone, Default, PartialEq)]
+pub(crate) enum Loading {
+    #[default]
+    Idle,
+    Files {
+        done: usize,
+        of: usize,
+    },
+    Failed(String),
+}
 
 /// A lesson's downloaded JSON file: the source text of its definition, prose, quiz and optional exercise.
 #[derive(Deserialize)]
@@ -40,34 +57,92 @@ impl File {
     }
 }
 
-/// Returns the names of the lessons that the URL fragment `address` needs and that have not been downloaded yet.
+/// Returns the names of the files that the URL fragment `address` needs and that have not been downloaded yet.
 pub fn missing(address: &str) -> Vec<&'static str> {
     let address = address.trim_start_matches('#');
     let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
     let name = about.unwrap_or_default().split(['/', '&']).next().unwrap_or_default();
     let mut names = SortedSet::from([name.to_owned()]);
-    if address == "interview" {
-        // A stored interview resumes, so it needs the lessons of its questions, and that of a follow-up's cluster.
-        let attempt = Memory::load().attempt.unwrap_or_default();
-        names.extend(attempt.outcomes.last().map(|outcome| outcome.lesson.clone()));
-        names.extend(attempt.rounds.into_iter().flat_map(|round| round.into_lessons()));
+    let review = address.strip_prefix("review=").map(Review::of);
+    if address == "interview" || review.is_some() {
+        names.insert(ANSWERS.into());
+        names.extend(interview_lessons(review));
     }
+
     course_entries()
         .iter()
         .map(|entry| entry.name)
-        .chain([cluster_quiz::NAME])
-        .filter(|known| names.contains(*known) && !is_loaded(known))
+        .chain([cluster_quiz::NAME, ANSWERS])
+        .filter(|known| names.contains(*known) && !is_here(known))
         .collect()
 }
 
-/// Downloads and registers the lessons listed in `names`, skipping those that are already loaded. Failures are ignored
-/// here; the user sees an error when opening such a lesson.
-pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
-    for name in names.into_iter().filter(|name| !is_loaded(name)) {
-        if let Some(file) = download::<File>(name).await {
-            file.register(name);
+/// Returns the lessons that `review` needs, or else those of the stored interview's remaining questions.
+fn interview_lessons(review: Option<Review>) -> Vec<String> {
+    let memory = Memory::load();
+    let Some(review) = review else {
+        return memory.attempt.map(|attempt| lessons_of(&attempt.rounds[attempt.at..])).unwrap_or_default();
+    };
+
+    let mut names = Vec::new();
+    for answer in memory.reviewed(&review) {
+        names.extend(answers::get(&answer.quiz).map(|model| model.link.lesson.clone()));
+        names.extend(answer.teaching_lesson().map(|lesson| lesson.name.to_owned()));
+        names.push(answer.lesson);
+    }
+    names
+}
+
+/// Returns the lessons whose clusters `turns` show. Those of open questions are known once [`ANSWERS`] is loaded.
+pub(crate) fn lessons_of(turns: &[Turn]) -> Vec<String> {
+    let mut names = Vec::new();
+    for turn in turns {
+        match turn {
+            Turn::Open { open } => names.extend(answers::get(open).map(|model| model.link.lesson.clone())),
+            Turn::Computed(_) => names.extend(turn.clone().into_lessons()),
         }
     }
+    names
+}
+
+fn is_here(name: &str) -> bool {
+    if name == ANSWERS { !answers::all().is_empty() } else { is_loaded(name) }
+}
+
+/// Downloads what the URL fragment `address` needs. Opening it reports what is still missing.
+pub(crate) async fn fetch_for(address: &str) {
+    if fetch_all(missing(address), &|_, _| ()).await.is_ok() {
+        // The model answers name further lessons.
+        fetch(missing(address)).await;
+    }
+}
+
+/// Like [`fetch_all`], for a caller that reports a missing lesson when it opens that lesson.
+pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
+    let _ = fetch_all(Vec::from_iter(names), &|_, _| ()).await;
+}
+
+/// Downloads the lessons or [`ANSWERS`] in `names` concurrently and registers them, unless they are loaded already.
+/// `on_progress` receives the number of finished downloads, and that of all.
+pub(crate) async fn fetch_all(mut names: Vec<&str>, on_progress: &dyn Fn(usize, usize)) -> Result<(), String> {
+    names.retain(|name| !is_here(name));
+    let downloads = Vec::from_iter(names.iter().map(|name| Download::start(name)));
+    for (index, download) in downloads.into_iter().enumerate() {
+        on_progress(index, names.len());
+        if names[index] == ANSWERS {
+            let _ = download.json::<String>().await.map(|text| answers::load(&text));
+        } else if let Some(file) = download.json::<File>().await {
+            file.register(names[index]);
+        }
+    }
+
+    names.retain(|name| !is_here(name));
+    let failed = match names[..] {
+        [] => return Ok(()),
+        [name] => format!("The file “{name}”"),
+        _ => format!("{} files", names.len()),
+    };
+    Err(format!("{failed} did not load. Check your connection and try again."))
 }
 
 /// Registers the lesson that `kafka-lab lesson serve` has put into the page's HTML, if any.
@@ -82,11 +157,7 @@ pub(crate) fn register_served() {
 /// Downloads the model answers for interview questions, unless they are loaded already. If that fails, `answers::all()`
 /// stays empty.
 pub(crate) async fn fetch_answers() {
-    if answers::all().is_empty()
-        && let Some(text) = download::<String>(ANSWERS).await
-    {
-        let _ = answers::load(&text);
-    }
+    fetch([ANSWERS]).await;
 }
 
 /// A hook that downloads the model answers to the job interview questions, and returns them. Returns `None` during the
@@ -107,7 +178,21 @@ pub(crate) fn use_answers() -> Option<&'static [Answer]> {
 /// Downloads and parses the JSON file listed as `name` in the page's HTML. Returns `None` if it is not listed or cannot
 /// be fetched or parsed.
 pub(crate) async fn download<T: DeserializeOwned>(name: &str) -> Option<T> {
-    serde_json::from_str(&download_text(name).await?).ok()
+    Download::start(name).json().await
+}
+
+/// A file that is being downloaded. Unlike a future, it proceeds before it is awaited, so several can overlap.
+pub(crate) struct Download(JsFuture);
+
+impl Download {
+    pub(crate) fn start(name: &str) -> Self {
+        let name = name.to_owned();
+        Self(future_to_promise(async move { Ok(download_text(&name).await.into()) }).into())
+    }
+
+    pub(crate) async fn json<T: DeserializeOwned>(self) -> Option<T> {
+        serde_json::from_str(&self.0.await.ok()?.as_string()?).ok()
+    }
 }
 
 async fn download_text(name: &str) -> Option<String> {

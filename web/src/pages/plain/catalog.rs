@@ -228,11 +228,12 @@ fn interviews(scenes: &Scenes) -> Result<Vec<Page>, String> {
 async fn challenges(scenes: &Scenes) -> Result<Vec<Page>, String> {
     let about = "Write a producer or a consumer in any language, and have it graded under crashes and failed calls.";
     let mut pages = vec![Page::list("challenges", "#challenges", "Kafka coding challenges", about)];
-    for listing in challenge::listings() {
+    let downloads = Vec::from_iter(challenge::listings().iter().map(|it| (it, challenge::Content::download(&it.name))));
+    for (listing, download) in downloads {
         pages.push(Page {
             kind: "Kafka coding challenge",
             scene: Some(scenes.telling(&listing.lesson)?),
-            content: Content::Challenge(Rc::new(challenge::Content::download(&listing.name).await?)),
+            content: Content::Challenge(Rc::new(download.await?)),
             ..Page::new("challenges", &listing.name, listing.address(), &listing.title, &listing.summary)
         });
     }

@@ -31,8 +31,10 @@ pub(crate) fn PlainPage(PlainProps { path }: &PlainProps) -> Html {
         let catalog = catalog.clone();
         spawn_local(async move {
             fetch_contents().await;
-            library::fetch_answers().await;
-            library::fetch(course_entries().iter().map(|lesson| lesson.name)).await;
+            let names = course_entries().iter().map(|lesson| lesson.name).chain([library::ANSWERS]);
+            if let Err(why) = library::fetch_all(names.collect(), &|_, _| ()).await {
+                return catalog.set(Some(Err(why)));
+            }
             catalog.set(Some(catalog::pages().await.map(Rc::new)));
         });
     });

@@ -65,7 +65,11 @@ impl PartialEq for Content {
 }
 
 impl Content {
-    pub(crate) async fn download(name: &str) -> Result<Self, String> {
+    pub(crate) fn download(name: &str) -> impl Future<Output = Result<Self, String>> {
+        Self::read(name, library::Download::start(&format!("challenges/{name}")))
+    }
+
+    async fn read(name: &str, download: library::Download) -> Result<Self, String> {
         #[derive(Deserialize)]
         struct File {
             definition: String,
@@ -73,7 +77,7 @@ impl Content {
             starter: Option<String>,
             languages: Vec<String>,
         }
-        let file = library::download(&format!("challenges/{name}")).await;
+        let file = download.json().await;
         let File { definition, words, starter, languages } = file.ok_or("check your connection and reload the page")?;
         Ok(Self { challenge: Rc::new(Challenge::parse(name, &definition, &words)?), starter, languages })
     }

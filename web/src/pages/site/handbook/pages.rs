@@ -43,12 +43,13 @@ pub(crate) async fn fetch_contents() {
 }
 
 async fn download() -> Option<Contents> {
-    let errors = library::download("errors/").await?;
+    let [errors, modules, designs] = ["errors/", "handbook/", "worked-designs/"].map(library::Download::start);
+    let errors = errors.json().await?;
     Some(Contents {
-        modules: handbook::parse(&library::download("handbook/").await?).ok()?,
+        modules: handbook::parse(&modules.json().await?).ok()?,
         errors: error_pages::parse(&errors).ok()?,
         areas: near::areas(&errors),
-        designs: worked_designs::parse(&library::download("worked-designs/").await?).ok()?,
+        designs: worked_designs::parse(&designs.json().await?).ok()?,
     })
 }
 
