@@ -15,7 +15,7 @@ pub(super) fn Bar(ViewProps { interview }: &ViewProps) -> Html {
     let (lab, attempt) = (use_lab(), &interview.attempt);
     let place = match interview.is_kept {
         true => format!("Question {} of {}", attempt.at + 1, attempt.rounds.len()),
-        false => "Practice question".into(),
+        false => interview.review.unwrap_or("Practice question").into(),
     };
     let level = LEVELS.iter().find(|(letter, _)| *letter == attempt.level);
     let step = |index: usize| html! { <i class={classes!((index < attempt.at).then_some("is-done"), (index == attempt.at).then_some("is-current"))}></i> };
@@ -29,6 +29,8 @@ pub(super) fn Bar(ViewProps { interview }: &ViewProps) -> Html {
                 <div class="ui-steps" aria-hidden="true">{ for (0..attempt.rounds.len()).map(step) }</div>
                 if let Some(clock) = attempt.clock { <Countdown {clock} /> }
                 <button class="ui-button" onclick={move |_| lab.end_interview()}>{ "End interview" }</button>
+            } else if interview.review.is_some() {
+                <button class="ui-button" onclick={move |_| lab.end_interview()}>{ "Back to your review" }</button>
             }
         </div>
     }

@@ -3,10 +3,12 @@
 mod bar;
 mod computed;
 mod open;
+mod report;
 mod results;
 mod review;
 mod setup;
 mod step;
+mod topics;
 
 use std::rc::Rc;
 
@@ -42,14 +44,13 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
     let key = format!("{}-{}-{}", interview.attempt.at, interview.attempt.second, interview.attempt.item().is_some());
     let (question, has_scene) = match &interview.place {
         Place::Choosing => {
-            return page(html! { <><setup::Setup {interview} /><review::MissedPoints />{ system_design() }</> }, false);
+            return page(html! { <><setup::Setup {interview} />{ system_design() }</> }, false);
         }
-        Place::Done => {
-            return page(
-                html! { <><results::Results interview={interview.clone()} />if interview.is_kept { <review::MissedPoints /> }{ system_design() }</> },
-                false,
-            );
+        Place::Done if interview.review.is_some() => return html! { <BackToReport /> },
+        Place::Done if interview.is_kept => {
+            return page(html! { <><report::Report {interview} />{ system_design() }</> }, false);
         }
+        Place::Done => return page(html! { <><results::Results {interview} />{ system_design() }</> }, false),
         Place::Open(id) => (
             html! { <open::OpenQuestion {key} id={id.clone()} interview={interview.clone()} /> },
             interview.step.is_some(),
@@ -87,6 +88,13 @@ fn page(body: Html, has_scene: bool) -> Html {
     }
 }
 
+/// Leaves a finished review. Its address is replaced, so that the browser's Back button does not ask it again.
+#[component]
+fn BackToReport() -> Html {
+    use_effect_with((), |()| drop(gloo::utils::window().location().replace("#interview")));
+    Html::default()
+}
+
 /// Renders the card that links to the system-design exercises.
 fn system_design() -> Html {
     html! { <section class="ui-card iv-card sd-offer"><h2>{ "System design" }</h2>{ exercise_links() }</section> }
@@ -114,9 +122,6 @@ struct FooterProps {
     /// answered.
     #[prop_or_default]
     follow_up: Option<String>,
-    /// Whether a question about the cluster can come next.
-    #[prop_or_default]
-    offers_cluster_question: bool,
     /// The primary button to show while the question is unanswered, such as "Show the model answer".
     #[prop_or_default]
     children: Html,
@@ -124,7 +129,7 @@ struct FooterProps {
 
 /// Renders the buttons below an interview question: skip it, go to its follow-up, or go to the next question.
 #[component]
-fn Footer(FooterProps { attempt, follow_up, offers_cluster_question, children }: &FooterProps) -> Html {
+fn Footer(FooterProps { attempt, follow_up, children }: &FooterProps) -> Html {
     let lab = use_lab();
     let next = |wants_follow_up: bool| {
         let lab = lab.clone();
@@ -136,13 +141,12 @@ fn Footer(FooterProps { attempt, follow_up, offers_cluster_question, children }:
             if attempt.outcome().is_none() {
                 <button type="button" class="ui-quiet" onclick={next(false)}>{ "Skip question" }</button>
                 { children.clone() }
+            } else if attempt.holds_model_answer() {
+                <button type="button" class="ui-button is-primary" onclick={next(false)}>{ "Show the model answer" }<Glyph name="arrow" /></button>
             } else if attempt.has_follow_up() {
                 if let Some(question) = follow_up { <div><span class="ui-label">{ "Follow-up" }</span><h2>{ filled(question) }</h2></div> }
                 <button type="button" class="ui-quiet" aria-label="Skip the follow-up" onclick={next(false)}>{ "Skip" }</button>
                 <button type="button" class="ui-button is-primary" onclick={next(true)}>{ "Answer the follow-up" }<Glyph name="arrow" /></button>
-            } else if *offers_cluster_question {
-                <button type="button" class="ui-quiet" onclick={next(false)}>{ label }</button>
-                <button type="button" class="ui-button is-primary" onclick={next(true)}>{ "Test it on the cluster" }<Glyph name="arrow" /></button>
             } else {
                 <button type="button" class="ui-button is-primary" onclick={next(false)}>{ label }<Glyph name="arrow" /></button>
             }

@@ -2,8 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{answers::Answer, entry};
-use wasm_bindgen_futures::spawn_local;
+use lab_lessons::answers::Answer;
 use web_sys::{HtmlElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
@@ -13,7 +12,7 @@ use crate::{
     state::{
         context::use_lab,
         lab::InterviewView,
-        library::{self, use_answers},
+        library::use_answers,
         memory::{Memory, Outcome},
         typed,
     },
@@ -47,8 +46,6 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
     let lab = use_lab();
     let heading = use_heading();
     let attempt = &interview.attempt;
-    // The follow-up shows this lesson's cluster.
-    use_effect_with(entry(&model.link.lesson).map(|lesson| lesson.name), |name| spawn_local(library::fetch(*name)));
     let model: &'static Answer = model;
     let (kind, question) = match attempt.second {
         true => ("Follow-up", &model.follow_up.question),
@@ -81,8 +78,8 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
                 </label>
                 <p class="iv-note" id="iv-advice">{ "Say your answer aloud, as you would in an interview, or type it. Then compare it with the model answer." }</p>
             }
-            <Footer attempt={attempt.clone()} follow_up={model.follow_up.question.clone()} offers_cluster_question={interview.offers_cluster_question}>
-                <button type="button" class="ui-button is-primary" onclick={reveal}>{ "Show the model answer" }</button>
+            <Footer attempt={attempt.clone()} follow_up={model.follow_up.question.clone()}>
+                <button type="button" class="ui-button is-primary" onclick={reveal}>{ if interview.offers_cluster_question { "Test it on the cluster" } else { "Show the model answer" } }</button>
             </Footer>
         </article>
     }

@@ -1,4 +1,4 @@
-//! Results: the running score beside a question, and the result page with the answers to revise.
+//! Results: the running score beside a question, the answers to revise, and the result of a test or a single question.
 
 use lab_lessons::{Entry, course_entries, interview::Turn};
 use lab_picture::Order;
@@ -6,10 +6,9 @@ use yew::prelude::*;
 
 use super::{ViewProps, open::given};
 use crate::{
-    base::{hooks::use_heading, icon::Glyph},
+    base::{hooks::use_heading, icon::Glyph, route::Review},
     state::{
-        context::use_lab,
-        memory::{InterviewAttempt, Memory, Outcome, Status},
+        memory::{InterviewAttempt, Memory, Outcome, Readiness, Status},
         path,
     },
     views::widgets::text::filled,
@@ -48,23 +47,9 @@ pub(super) fn ResultsSoFar(ViewProps { interview }: &ViewProps) -> Html {
 
 #[component]
 pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
-    let (lab, heading, attempt) = (use_lab(), use_heading(), &interview.attempt);
-    let (complete, mut missed): (Vec<&Outcome>, Vec<&Outcome>) =
-        attempt.outcomes.iter().partition(|it| it.is_complete());
-    // A confident mistake is the most urgent to correct.
-    missed.order_by_key(|outcome| !outcome.was_sure);
-    let answered = attempt.outcomes.iter().filter(|it| !it.is_follow_up && !it.is_skipped).count();
+    let heading = use_heading();
+    let attempt = &interview.attempt;
     let tested = course_entries().iter().find(|entry| Some(entry.name) == interview.tests.as_deref());
-    let list = |title: &'static str, outcomes: &[&Outcome]| {
-        html! {
-            if !outcomes.is_empty() {
-                <section class="iv-answers" aria-label={title}>
-                    <h2>{ title }</h2>
-                    { for outcomes.iter().map(|outcome| details(attempt, outcome)) }
-                </section>
-            }
-        }
-    };
     html! {
         <div class="iv-desk has-side is-alone">
             <article class="ui-card iv-card">
@@ -72,22 +57,41 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
                     <div>
                         <h1 ref={heading} tabindex="-1">{ "Your results" }</h1>
                         if !attempt.outcomes.is_empty() { { score(attempt) } }
-                        if interview.is_kept { <p class="iv-note">{ format!("You answered {answered} of {} questions.", attempt.rounds.len()) }</p> }
                     </div>
-                    if interview.is_kept {
-                        <button class="ui-button is-primary" onclick={move |_| lab.show_interview_setup(true)}>{ "Start a new interview" }</button>
-                    } else if let Some(lesson) = tested {
+                    if let Some(lesson) = tested {
                         { after_test(lesson) }
                     } else {
                         <a class="ui-button is-primary" href="#interview">{ "Go to interview practice" }</a>
                     }
                 </header>
-                { list("Questions to revise", &missed) }
-                { list("Answered in full", &complete) }
+                { answers(attempt, None) }
             </article>
-            <div class="iv-side">{ review(&attempt.outcomes, usize::MAX, interview.is_kept) }</div>
+            <div class="iv-side">{ review(&attempt.outcomes, usize::MAX, false) }</div>
         </div>
     }
+}
+
+/// Renders the questions of `attempt` with their answers. `readiness` comes with the stored interview, whose questions
+/// are ordered by it and can be asked again.
+pub(super) fn answers(attempt: &InterviewAttempt, readiness: Option<&Readiness>) -> Html {
+    let list = |title: &'static str, is_complete: bool| {
+        let mut rows = Vec::new();
+        for (index, outcome) in attempt.outcomes.iter().enumerate().filter(|(_, it)| it.is_complete() == is_complete) {
+            let missed = readiness.filter(|_| !is_complete).zip(attempt.question_of(index));
+            let priority = missed.map(|(readiness, question)| readiness.priority(&question, &attempt.level));
+            let again = priority.map(|_| Review::Result(index).address());
+            // Of otherwise equal mistakes, a confident one is the most urgent to correct.
+            rows.push(((priority, !is_complete && !outcome.was_sure), details(attempt, outcome, again)));
+        }
+        rows.order_by_key(|(rank, _)| *rank);
+
+        html! {
+            if !rows.is_empty() {
+                <section class="iv-answers" aria-label={title}><h2>{ title }</h2>{ for rows.into_iter().map(|(_, row)| row) }</section>
+            }
+        }
+    };
+    html! { <>{ list("Questions to revise", false) }{ list("Answered in full", true) }</> }
 }
 
 /// Says whether the learner has tested out of `lesson`, and links to the next step.
@@ -106,8 +110,8 @@ fn after_test(lesson: &Entry) -> Html {
 }
 
 /// Renders one question of the results page as a collapsible entry, with the learner's answer and the expected one. It
-/// starts expanded if points were missed.
-fn details(attempt: &InterviewAttempt, outcome: &Outcome) -> Html {
+/// starts expanded if points were missed. `again` is the address that asks it again.
+fn details(attempt: &InterviewAttempt, outcome: &Outcome, again: Option<String>) -> Html {
     let missed = Vec::from_iter(outcome.missed());
     let id = match attempt.rounds.get(outcome.round) {
         Some(Turn::Open { open }) if !outcome.is_about_cluster => Some(open),
@@ -134,6 +138,7 @@ fn details(attempt: &InterviewAttempt, outcome: &Outcome) -> Html {
                 <ul class="iv-missed">{ for missed.into_iter().map(|text| html! { <li>{ filled(text) }</li> }) }</ul>
             }
             <p class="iv-links">
+                if let Some(href) = again { <a {href}>{ "Try it again" }</a> }
                 if let Some(lesson) = lesson(outcome) { <a href={address(outcome)}>{ format!("Lesson: {}", lesson.title) }</a> }
                 if let Some(id) = id { <a href={format!("#handbook=answers/{id}")}>{ "Read it in the handbook" }</a> }
             </p>
@@ -166,7 +171,7 @@ fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
 }
 
 /// Renders the marked and the self-assessed score, which are never added together.
-fn score(attempt: &InterviewAttempt) -> Html {
+pub(super) fn score(attempt: &InterviewAttempt) -> Html {
     let row = |(is_self_assessed, label): (bool, &'static str)| {
         let (scored, of) = attempt.score(is_self_assessed);
         html! { if of > 0 { <p class="iv-score"><b>{ scored }</b>{ format!(" of {of} ") }<small>{ label }</small></p> } }

@@ -1,47 +1,106 @@
-//! The key points that the learner missed in open questions. Each stays listed until a later answer covers it.
+//! What is due for review: the key points that the learner did not tick, and questions of every kind.
 
 use lab_lessons::{
-    answers::{Answer, EvidenceKind, KeyPoint},
-    entry,
+    answers::{self, EvidenceKind, KeyPoint},
+    entry, is_loaded,
 };
 use lab_picture::Order;
 use yew::prelude::*;
 
 use crate::{
-    state::{context::use_lab, library::use_answers, memory::use_memory},
+    base::route::Review,
+    state::memory::{Answer, Memory, Readiness, Scoring},
     views::widgets::text::filled,
 };
 
-/// The most questions that are listed, and asked again, at a time.
+/// The most open questions that are asked again at a time.
 const MAX_QUESTIONS: usize = 8;
+/// The number of missed questions that are listed before "more".
+const SHOWN_QUESTIONS: usize = 5;
 
-#[component]
-pub(super) fn MissedPoints() -> Html {
-    let (lab, memory, answers) = (use_lab(), use_memory(), use_answers().unwrap_or_default());
-    let missed = |model: &'static Answer| {
-        let points = model.points.iter().filter(|point| memory.missed_points(&model.id).contains(&point.text));
-        Some((model, Vec::from_iter(points))).filter(|(_, points)| !points.is_empty())
-    };
-    let mut questions = Vec::from_iter(answers.iter().filter_map(missed));
-    if questions.is_empty() {
+/// Returns the latest answer to each concept that is due, in the order in which a candidate of `level` should review.
+pub(super) fn due<'a>(memory: &'a Memory, readiness: &Readiness, level: &str) -> Vec<&'a Answer> {
+    let mut due = Vec::new();
+    for (concept, urgency) in memory.due(js_sys::Date::now()) {
+        // A teacher's lesson can be opened only while it is being served.
+        let answer = memory.latest(&concept).filter(|it| it.teaching_lesson().is_some() || is_loaded(&it.lesson));
+        due.extend(answer.map(|answer| ((readiness.priority(answer, level), u32::MAX - urgency), answer)));
+    }
+    due.order_by_key(|(rank, _)| *rank);
+    due.into_iter().map(|(_, answer)| answer).collect()
+}
+
+/// Renders the key points that the learner missed. Each stays listed until a later answer covers it.
+pub(super) fn missed_points(due: &[&Answer]) -> Html {
+    let mut ids = Vec::new();
+    let mut rows = Vec::new();
+    for answer in due {
+        let Some(model) = answers::get(&answer.quiz) else { continue };
+        let points = Vec::from_iter(model.points.iter().filter(|it| answer.missed.contains(&it.text)).map(point));
+        if !points.is_empty() {
+            ids.push(model.id.clone());
+            rows.push(
+                html! { <div><h3>{ filled(&model.question) }</h3><ul class="iv-missed">{ for points }</ul></div> },
+            );
+        }
+    }
+    if rows.is_empty() {
         return Html::default();
     }
-    questions.order_by_key(|(model, _)| std::cmp::Reverse(model.weight));
-    let more = questions.split_off(questions.len().min(MAX_QUESTIONS)).len();
-    let ids = Vec::from_iter(questions.iter().map(|(model, _)| model.id.clone()));
-    let question = |(model, points): &(&Answer, Vec<&KeyPoint>)| {
-        html! { <><h3>{ filled(&model.question) }</h3><ul class="iv-missed">{ for points.iter().copied().map(point) }</ul></> }
+
+    ids.truncate(MAX_QUESTIONS);
+    html! {
+        <section class="ui-card rd-card iv-due" aria-label="Key points to review">
+            <header class="rd-heading">
+                <h2>{ "Key points to review" }</h2>
+                <a class="ui-button" href={Review::Concepts(ids).address()}>{ "Answer these questions again" }</a>
+            </header>
+            <p class="iv-note">{ "You did not tick these. Each stays here until a later answer covers it." }</p>
+            <div class="rd-points" role="group" aria-label="Key points" tabindex="0">{ for rows }</div>
+        </section>
+    }
+}
+
+/// Renders the questions that are due, each with a link that asks it again.
+pub(super) fn questions(due: &[&Answer]) -> Html {
+    let rows = |right: bool| Vec::from_iter(due.iter().filter(|it| it.right == right).map(|it| question(it)));
+    let folded = |rows: Vec<Html>, label: &str| {
+        html! { if !rows.is_empty() { <details><summary>{ format!("{} {label}", rows.len()) }</summary><ul>{ for rows }</ul></details> } }
+    };
+    let mut missed = rows(false);
+    let more = missed.split_off(missed.len().min(SHOWN_QUESTIONS));
+    let note = match missed.is_empty() {
+        true => "Questions that you miss in lessons, Quiz me and interviews appear here.",
+        false => "Your level and your weakest topics come first. A right answer clears a question.",
     };
     html! {
-        <section class="ui-card iv-card iv-setup iv-due" aria-label="Key points to review">
-            <h2>{ "Key points to review" }</h2>
-            <p class="iv-note">{ "You did not tick these points. Each stays here until you cover it in a later answer." }</p>
-            <div>{ for questions.iter().map(question) }</div>
-            <footer class="iv-footer">
-                if more > 0 { <div class="iv-note">{ format!("{more} more will follow.") }</div> }
-                <button class="ui-button" onclick={move |_| lab.begin_review(ids.clone())}>{ "Answer these questions again" }</button>
-            </footer>
+        <section class="ui-card rd-card iv-review" id="review" tabindex="-1" aria-label="Review next">
+            <h2>{ "Review next" }</h2>
+            <p class="iv-note">{ note }</p>
+            <ul>{ for missed }</ul>
+            { folded(more, "more that you missed") }
+            { folded(rows(true), "that you knew, and could refresh") }
         </section>
+    }
+}
+
+fn question(answer: &Answer) -> Html {
+    let model = answers::get(&answer.quiz);
+    let text = match (model, answer.step()) {
+        (Some(model), _) => model.question.clone(),
+        _ if !answer.stem.is_empty() => answer.stem.clone(),
+        (None, Some(step)) => format!("The prediction of the step “{step}”"),
+        (None, None) => format!("A question about {}", answer.concept),
+    };
+    let lesson = answer.teaching_lesson().map(|lesson| {
+        let href = model.map_or_else(|| format!("#lesson={}", lesson.name), |model| model.link.address());
+        html! { <>{ " · " }<a {href}>{ format!("Lesson: {}", lesson.title) }</a></> }
+    });
+    html! {
+        <li>
+            <a href={Review::Concepts(vec![answer.concept.clone()]).address()}>{ filled(&text) }</a>
+            <small>{ answer.topic() }if answer.scoring == Scoring::Untaught { { " · not counted" } }{ lesson }</small>
+        </li>
     }
 }
 

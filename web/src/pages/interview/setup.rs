@@ -6,14 +6,17 @@ use lab_lessons::{
     course_entries,
     interview::{InterviewOptions, LEVELS, MINUTES, modules, question_count},
 };
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use super::ViewProps;
+use super::{ViewProps, review, topics};
 use crate::{
     base::hooks::use_heading,
     state::{
         context::use_lab,
-        memory::{Memory, use_memory},
+        library::Loading,
+        memory::{Memory, Readiness, Standing, Topic, use_memory},
     },
 };
 
@@ -29,19 +32,22 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             ..InterviewOptions::default()
         }
     });
-    let (has_clock, is_starting) = (use_state(|| false), use_state(|| false));
+    let has_clock = use_state(|| false);
+    let loading = use_state(Loading::default);
     let onsubmit = {
-        let (lab, options, has_clock, is_starting) = (lab.clone(), options.clone(), *has_clock, is_starting.setter());
+        let lab = lab.clone();
+        let options = options.clone();
+        let has_clock = *has_clock;
+        let report = loading.setter().to_callback();
         move |event: SubmitEvent| {
             event.prevent_default();
-            is_starting.set(true);
-            lab.begin_interview((*options).clone(), has_clock);
+            lab.begin_interview((*options).clone(), has_clock, report.clone());
         }
     };
-    let is_busy = *is_starting && interview.error.is_none();
+    let is_busy = matches!(*loading, Loading::Files { .. });
+
     let level = |(letter, name): (&str, &'static str)| {
         choice(
-            "radio",
             "level",
             name,
             None,
@@ -52,7 +58,6 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let length = |minutes: usize| {
         let (name, detail) = (format!("{minutes} minutes"), format!("{} questions", question_count(minutes)));
         choice(
-            "radio",
             "minutes",
             &name,
             Some(detail),
@@ -61,57 +66,99 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
         )
     };
     let toggle_clock = set(&has_clock, !*has_clock);
-    let has_due = !memory.due(js_sys::Date::now()).is_empty();
+
+    let readiness = Readiness::of(&memory);
+    let due = review::due(&memory, &readiness, &options.level);
+    let missed = due.iter().filter(|answer| !answer.right).count();
+    let note = match options.modules.len() {
+        0 => "Select at least one topic.".into(),
+        count => format!("{count} of {} topics. Common and due questions are preferred.", readiness.topics.len()),
+    };
     html! {
-        <form class="ui-card iv-card iv-setup" aria-label="Interview" {onsubmit}>
-            <h1 ref={heading} tabindex="-1">{ "Interview practice" }</h1>
-            <p>{ "Answer open questions in your own words and compare them with a model answer. In between, predict what a simulated cluster will do." }</p>
-            <div class="iv-pair">
-                <fieldset><legend>{ "Level" }</legend><div class="iv-choices">{ for LEVELS.into_iter().map(level) }</div></fieldset>
-                <fieldset><legend>{ "Length" }</legend><div class="iv-choices">{ for MINUTES.into_iter().map(length) }</div></fieldset>
-            </div>
-            { topics(&options, &memory) }
-            <footer class="iv-footer">
-                <div>
-                    <label class="iv-check"><input type="checkbox" checked={*has_clock} onchange={toggle_clock} />{ "Show a countdown clock" }</label>
-                    <p class="iv-note" role="status">{ match &interview.error {
-                        Some(error) => error.as_str(),
-                        None if is_busy => "Preparing the questions…",
-                        None if options.modules.is_empty() => "Select at least one topic.",
-                        None if has_due => "Questions that are due for review come first, if they match your selection.",
-                        None => "",
-                    } }</p>
+        <div class="rd-page">
+            <form class="ui-card iv-card iv-setup" aria-label="Interview" {onsubmit}>
+                <header class="rd-heading">
+                    <h1 ref={heading} tabindex="-1">{ "Interview practice" }</h1>
+                    <p class="iv-note">{ "Predict what a cluster will do, and compare your own words with model answers." }</p>
+                    if missed > 0 { <button type="button" class="ui-quiet" onclick={focus_review}>{ format!("{missed} to review") }</button> }
+                    if !interview.attempt.rounds.is_empty() {
+                        <button type="button" class="ui-quiet" onclick={move |_| lab.show_interview_setup(false)}>{ "Back to your last results" }</button>
+                    }
+                </header>
+                <div class="iv-pair">
+                    <fieldset><legend>{ "Level" }</legend><div class="iv-choices">{ for LEVELS.into_iter().map(level) }</div></fieldset>
+                    <fieldset><legend>{ "Length" }</legend><div class="iv-choices">{ for MINUTES.into_iter().map(length) }</div></fieldset>
                 </div>
-                if !interview.attempt.rounds.is_empty() {
-                    <button type="button" class="ui-quiet" onclick={move |_| lab.show_interview_setup(false)}>{ "Back to your last results" }</button>
-                }
-                <button class="ui-button is-primary" disabled={options.modules.is_empty() || is_busy}>{ "Begin" }</button>
-            </footer>
-        </form>
+                { topic_choices(&options, &readiness, &memory) }
+                <footer class="iv-footer">
+                    <div>
+                        <label class="iv-check"><input type="checkbox" checked={*has_clock} onchange={toggle_clock} />{ "Show a countdown clock" }</label>
+                        { status(&loading, &note) }
+                    </div>
+                    <button class="ui-button is-primary" disabled={options.modules.is_empty() || is_busy}>{ "Begin" }</button>
+                </footer>
+            </form>
+            if !due.is_empty() { <div class="rd-pair">{ review::missed_points(&due) }{ review::questions(&due) }</div> }
+        </div>
     }
 }
 
-fn topics(options: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
+/// Renders the progress or the failure of an interview's downloads, or else `note`.
+pub(super) fn status(loading: &Loading, note: &str) -> Html {
+    let content = match loading {
+        Loading::Idle => note.into(),
+        Loading::Files { done, of } => {
+            html! { <>{ "Preparing the questions… " }<progress aria-label="Downloads" max={of.to_string()} value={done.to_string()} /></> }
+        }
+        Loading::Failed(why) => html! { <b>{ why }</b> },
+    };
+    html! { <p class="iv-note rd-status" role="status">{ content }</p> }
+}
+
+/// Moves to the list of questions to review. A link would change the URL fragment, and so open another page.
+fn focus_review(_: MouseEvent) {
+    if let Some(list) = gloo::utils::document().get_element_by_id("review") {
+        list.scroll_into_view();
+        let _ = list.unchecked_ref::<HtmlElement>().focus();
+    }
+}
+
+fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readiness, memory: &Memory) -> Html {
     let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**options).clone() };
-    let started = course_entries().iter().filter(|lesson| memory.lessons.contains_key(lesson.name));
-    let started: BTreeSet<String> = started.map(|lesson| lesson.module.into()).collect();
-    let topic = |module: &'static str| {
-        let lessons = || course_entries().iter().filter(move |lesson| lesson.module == module);
-        let done = lessons().filter(|lesson| memory.has_passed(lesson.name)).count();
-        let detail = format!("{done} of {} lessons done", lessons().count());
-        let toggled = &options.modules ^ &BTreeSet::from([module.to_owned()]);
-        choice("checkbox", "topic", module, Some(detail), options.modules.contains(module), set(options, with(toggled)))
+    let shortcut = |label: &str, modules| html! { <button type="button" class="ui-quiet" onclick={set(options, with(modules))}>{ label }</button> };
+    let mut started = BTreeSet::new();
+    let mut weak = BTreeSet::new();
+    for topic in &readiness.topics {
+        if course_entries().iter().any(|it| it.module == topic.name && memory.lessons.contains_key(it.name)) {
+            started.insert(topic.name.to_owned());
+        }
+        if topic.standing() == Standing::Weak {
+            weak.insert(topic.name.to_owned());
+        }
+    }
+
+    let tile = |topic: &Topic| {
+        let checked = options.modules.contains(topic.name);
+        let onchange = set(options, with(&options.modules ^ &BTreeSet::from([topic.name.to_owned()])));
+        html! {
+            <label>
+                <input type="checkbox" name="topic" aria-label={topic.name} aria-description={topics::description(topic, memory)} {checked} {onchange} />
+                { topics::tile(topic, memory) }
+            </label>
+        }
     };
     html! {
-        <fieldset>
-            <legend>{ "Topics" }</legend>
-            <div class="iv-shortcuts">
-                <p class="iv-note">{ format!("{} of {} selected. Topics that come up more often in interviews get more questions.", options.modules.len(), modules().len()) }</p>
-                <button type="button" class="ui-quiet" onclick={set(options, with(all_modules()))}>{ "Select all" }</button>
-                <button type="button" class="ui-quiet" onclick={set(options, with(BTreeSet::new()))}>{ "Clear" }</button>
-                if !started.is_empty() { <button type="button" class="ui-quiet" onclick={set(options, with(started))}>{ "Only topics I have started" }</button> }
+        <fieldset aria-label="Topics">
+            <div class="rd-heading">
+                <h2>{ "Topics" }</h2>
+                { topics::totals(readiness) }
+                { shortcut("Select all", all_modules()) }
+                { shortcut("Clear", BTreeSet::new()) }
+                if !weak.is_empty() { { shortcut("Only weak", weak) } }
+                if !started.is_empty() { { shortcut("Only started", started) } }
             </div>
-            <div class="iv-choices is-topics">{ for modules().into_iter().map(topic) }</div>
+            <div class="rd-topics">{ for readiness.topics.iter().map(tile) }</div>
+            { topics::rule() }
         </fieldset>
     }
 }
@@ -126,19 +173,12 @@ fn set<T: Clone + 'static, E>(state: &UseStateHandle<T>, value: T) -> Callback<E
     Callback::from(move |_| state.set(value.clone()))
 }
 
-/// Renders a radio button or checkbox as a tile labelled `name`, with `detail` as its subtitle and accessible
-/// description. `kind` becomes the HTML `type` attribute, and `group` the `name` attribute.
-fn choice(
-    kind: &'static str,
-    group: &'static str,
-    name: &str,
-    detail: Option<String>,
-    checked: bool,
-    onchange: Callback<Event>,
-) -> Html {
+/// Renders a radio button as a tile labelled `name`, with `detail` as its subtitle and accessible
+/// description. `group` becomes the `name` attribute.
+fn choice(group: &'static str, name: &str, detail: Option<String>, checked: bool, onchange: Callback<Event>) -> Html {
     html! {
         <label>
-            <input type={kind} name={group} aria-label={name.to_owned()} aria-description={detail.clone()} {checked} {onchange} />
+            <input type="radio" name={group} aria-label={name.to_owned()} aria-description={detail.clone()} {checked} {onchange} />
             <span>{ name.to_owned() }if let Some(detail) = detail { <small>{ detail }</small> }</span>
         </label>
     }

@@ -1,6 +1,8 @@
 //! Running an interview. A computed question opens its lesson's cluster; an open question is scored by the learner.
 
 mod commands;
+mod review;
+mod selection;
 
 use std::rc::Rc;
 
@@ -8,20 +10,15 @@ use lab_common::id::TopicPartition;
 use lab_lessons::{
     Kind, Lesson, Part, Scene, SceneStep, StepKind, Template,
     answers::{self, Answer as ModelAnswer},
-    cluster_quiz, course_entries, directed,
-    interview::{self, InterviewOptions, Item, Turn},
-    lessons,
+    cluster_quiz, directed,
+    interview::{self, Item, Turn},
 };
 use lab_picture::Order as _;
 
 use super::{ActiveQuestion, DirectedView, course::Course};
-use crate::{
-    base::luck,
-    state::{
-        backend::{Backend, Sim},
-        library,
-        memory::{Answer, Clock, InterviewAttempt, Memory, Origin, Outcome, Scoring},
-    },
+use crate::state::{
+    backend::{Backend, Sim},
+    memory::{Answer, InterviewAttempt, Memory, Origin, Outcome, Scoring},
 };
 
 #[derive(Default)]
@@ -37,8 +34,10 @@ pub struct Interview {
     error: Option<String>,
     /// The lesson that the questions can test the learner out of.
     tests: Option<String>,
-    /// The question about the cluster that can come after the open question's follow-up on screen.
+    /// The question about the cluster that comes before the model answer of the open question on screen.
     offered: Option<Item>,
+    /// The title of a review, which returns to the stored interview when it ends.
+    review: Option<&'static str>,
 }
 
 /// The state that the interview page renders.
@@ -51,8 +50,9 @@ pub struct InterviewView {
     pub tests: Option<String>,
     /// The lesson step that runs beside an open question's follow-up.
     pub step: Option<StepScene>,
-    /// Whether a question about the cluster can come next.
+    /// Whether a question about the cluster comes before the model answer.
     pub offers_cluster_question: bool,
+    pub(crate) review: Option<&'static str>,
 }
 
 /// The diagram of a lesson step.
@@ -94,30 +94,6 @@ pub enum Place {
 }
 
 impl Interview {
-    /// Creates a practice interview with questions from the course modules listed in `options`, which are downloaded
-    /// first. Starts a countdown if `has_clock` is true. Returns `None` if there are no questions.
-    pub async fn select(options: InterviewOptions, has_clock: bool) -> Option<Self> {
-        let selected = course_entries().iter().filter(|entry| options.modules.contains(entry.module));
-        library::fetch(selected.map(|entry| entry.name).chain([cluster_quiz::NAME])).await;
-        library::fetch_answers().await;
-        let options = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..options };
-        let mut sources = lessons();
-        sources.extend(lab_lessons::lesson(cluster_quiz::NAME));
-        let rounds = interview::select(&sources, answers::all(), &options);
-        let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * options.minutes as f64));
-        if rounds.is_empty() {
-            return None;
-        }
-        let attempt = InterviewAttempt { rounds, level: options.level, clock, ..InterviewAttempt::default() };
-        Some(Self { attempt, is_kept: true, ..Self::default() })
-    }
-
-    /// Creates an interview that asks the open questions with these IDs.
-    pub fn of_open_questions(ids: Vec<String>) -> Self {
-        let rounds = ids.into_iter().map(|open| Turn::Open { open }).collect();
-        Self { attempt: InterviewAttempt { rounds, ..InterviewAttempt::default() }, is_kept: true, ..Self::default() }
-    }
-
     /// Restores the learner's practice job interview, unfinished or finished, from the browser's storage. If none is
     /// stored, returns the initial state, which shows the form for setting one up.
     pub fn load() -> Self {
@@ -125,10 +101,12 @@ impl Interview {
         attempt.upgrade();
         attempt.renew_merged_rounds();
         // A computed question cannot be answered twice.
-        if attempt.item().is_some() && attempt.outcome().is_some() {
-            attempt.advance(true);
+        let is_answered = attempt.item().is_some() && attempt.outcome().is_some();
+        let mut interview = Self { attempt, is_kept: true, ..Self::default() };
+        if is_answered {
+            interview.advance(None, true);
         }
-        Self { attempt, is_kept: true, ..Self::default() }
+        interview
     }
 
     /// Creates a practice job interview with just one quiz question and its follow-up, if it has one. `path` names the
@@ -177,7 +155,9 @@ impl Interview {
     /// is about, and the lesson state that holds the question. Returns `None` for an open-ended question other than a
     /// follow-up, after the last question, or on failure.
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
-        (self.sure, self.error, self.offered) = (None, None, None);
+        self.sure = None;
+        self.error = None;
+        self.offered = self.cluster_question();
         self.save();
         if self.performs_step() {
             return self.open_step();
@@ -193,16 +173,27 @@ impl Interview {
         opened.map_err(|why| self.error = Some(why)).ok()
     }
 
-    /// Prepares the lesson step that the model answer links to. If that fails, the follow-up is asked without a cluster.
-    fn open_step(&mut self) -> Option<(Backend, Course)> {
-        let (Turn::Open { open }, outcome) = (self.attempt.turn()?, self.attempt.followed_up()?) else { return None };
-        let lesson = lab_lessons::lesson(&outcome.lesson).ok()?;
+    /// Returns the marked question that belongs to the current open question, unless its model answer has been shown.
+    fn cluster_question(&self) -> Option<Item> {
+        let is_unanswered = !self.attempt.second && self.attempt.item().is_none() && self.attempt.outcome().is_none();
+        // A chain has just tested the open question that ends it.
+        let previous = self.attempt.rounds.get(..self.attempt.at)?.last();
+        let ends_chain = matches!(previous, Some(Turn::Computed(round)) if round.first.lesson == cluster_quiz::NAME);
+        let model = self.model_answer().filter(|_| is_unanswered && !ends_chain)?;
+
+        let lesson = lab_lessons::lesson(&model.link.lesson).ok()?;
         let is_used = |template: &Template| {
             let is_it = |item: &Item| item.lesson == lesson.name && item.quiz == template.name;
             self.attempt.rounds.iter().any(|turn| matches!(turn, Turn::Computed(round) if is_it(&round.first)))
                 || self.attempt.answers.iter().any(|it| it.lesson == lesson.name && it.quiz == template.name)
         };
-        self.offered = interview::cluster_question(&lesson, open, is_used);
+        interview::cluster_question(&lesson, &model.id, is_used)
+    }
+
+    /// Prepares the lesson step that the model answer links to. If that fails, the follow-up is asked without a cluster.
+    fn open_step(&self) -> Option<(Backend, Course)> {
+        let outcome = self.attempt.followed_up()?;
+        let lesson = lab_lessons::lesson(&outcome.lesson).ok()?;
         let index = lesson.steps.iter().position(|step| Some(&step.name) == outcome.step.as_ref())?;
         // An alert rule is tested on other clusters, so its step has nothing to show.
         let step = Some(&lesson.steps[index]).filter(|it| !it.scene.as_ref().is_some_and(SceneStep::has_alert))?;
@@ -220,6 +211,12 @@ impl Interview {
     ///
     /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
+        if self.attempt.holds_model_answer() {
+            self.attempt.cluster_question = None;
+            let given = std::mem::take(&mut self.attempt.held_answer);
+            return self.reveal_model_answer(given);
+        }
+
         if self.attempt.outcome().is_none() && !self.attempt.second {
             let computed = || computed_outcome(&self.attempt, course?);
             if let Some(outcome) = self.model_answer().map(|it| open_outcome(it, false)).or_else(computed) {
@@ -227,10 +224,7 @@ impl Interview {
             }
         }
         self.schedule_review();
-        match self.offered.take().filter(|_| wants_follow_up) {
-            Some(item) => self.attempt.cluster_question = Some(item),
-            None => self.attempt.advance(wants_follow_up),
-        }
+        self.attempt.advance(wants_follow_up);
     }
 
     /// Ends the interview early and goes to its result page. The remaining questions are not counted.
@@ -247,8 +241,12 @@ impl Interview {
     }
 
     /// Records `given` as the learner's answer to the current open-ended question, which reveals the model answer.
+    /// A question about the cluster comes first, because the model answer would give it away.
     pub fn reveal_model_answer(&mut self, given: String) {
-        if let Some(model) = self.model_answer() {
+        if let Some(item) = self.offered.take() {
+            self.attempt.cluster_question = Some(item);
+            self.attempt.held_answer = given;
+        } else if let Some(model) = self.model_answer() {
             self.attempt.record(Outcome { given, ..open_outcome(model, self.attempt.second) });
         }
     }
@@ -269,11 +267,6 @@ impl Interview {
     /// the previous interview's result.
     pub fn show_setup(&mut self, is_shown: bool) {
         (self.is_choosing, self.error) = (is_shown, None);
-    }
-
-    pub fn report_no_questions(&mut self) {
-        let error = "No questions are available. Select more topics, or check your connection and try again.";
-        self.error = Some(error.into());
     }
 
     pub fn save(&self) {
@@ -297,6 +290,7 @@ impl Interview {
             tests: self.tests.clone(),
             step: course.filter(|_| self.performs_step()).map(step_scene),
             offers_cluster_question: self.offered.is_some(),
+            review: self.review,
         }
     }
 
@@ -357,19 +351,16 @@ impl Interview {
     /// reviews are scheduled. Call it only when the learner leaves the question, because they can change their
     /// self-assessment until then.
     fn schedule_review(&self) {
-        let outcome = self.attempt.outcome().filter(|outcome| !outcome.is_follow_up);
+        let outcome = self.attempt.outcome().filter(|outcome| !outcome.is_follow_up && !outcome.is_about_cluster);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
         Memory::answered(Answer {
-            at_ms: js_sys::Date::now(),
             lesson: model.link.lesson.clone(),
             quiz: model.id.clone(),
             concept: model.id.clone(),
             level: model.level.clone(),
-            follow: false,
-            right: outcome.is_complete(),
-            sure: outcome.is_complete(),
             missed: outcome.missed().map(String::from).collect(),
-            ..Answer::default()
+            scoring: Scoring::SelfAssessed,
+            ..Answer::now(outcome.is_complete())
         });
     }
 }

@@ -69,6 +69,7 @@ impl Lab {
             }
             Some(("round", challenge)) => return Self::open_round(challenge),
             Some(("question", path)) => return Self::question(sandbox(), path),
+            Some(("review", place)) => return Self::open_review(sandbox(), place),
             None if fragment == "interview" => {
                 let lab = Self::new(sandbox());
                 lab.start_interview(Interview::load());

@@ -1,30 +1,9 @@
 //! The commands of the interview page.
 
-use lab_lessons::interview::InterviewOptions;
-use wasm_bindgen_futures::spawn_local;
-
 use super::Interview;
 use crate::state::lab::{Lab, Mode, State};
 
 impl Lab {
-    /// Downloads the questions for a practice interview in the background, and then starts the interview. `options` holds
-    /// the learner's options, including which course modules to ask about. If `has_clock` is true, the interview has a
-    /// countdown timer.
-    pub(crate) fn begin_interview(&self, options: InterviewOptions, has_clock: bool) {
-        let lab = self.clone();
-        spawn_local(async move {
-            match Interview::select(options, has_clock).await {
-                Some(interview) => lab.start_interview(interview),
-                None => lab.edit_interview(Interview::report_no_questions),
-            }
-        });
-    }
-
-    /// Starts an interview that asks only the open questions with these IDs.
-    pub(crate) fn begin_review(&self, ids: Vec<String>) {
-        self.start_interview(Interview::of_open_questions(ids));
-    }
-
     /// Runs the lesson step beside a follow-up again.
     pub(crate) fn repeat_interview_step(&self) {
         self.change(State::open_interview_turn);
@@ -52,7 +31,14 @@ impl Lab {
     }
 
     pub(crate) fn reveal_model_answer(&self, given: String) {
-        self.edit_interview(|interview| interview.reveal_model_answer(given));
+        let mut asks_first = false;
+        self.edit_interview(|interview| {
+            interview.reveal_model_answer(given);
+            asks_first = interview.attempt.holds_model_answer();
+        });
+        if asks_first {
+            self.change(State::open_interview_turn);
+        }
     }
 
     pub(crate) fn toggle_key_point(&self, index: usize) {

@@ -1,0 +1,83 @@
+//! The view of progress that the setup and the report share: each topic's standing, with the counts behind it.
+
+use lab_lessons::course_entries;
+use yew::prelude::*;
+
+use crate::{
+    base::icon::Glyph,
+    state::memory::{Memory, RECENT, Readiness, SOLID, Standing, Topic},
+};
+
+/// Renders the report's card with every topic.
+pub(super) fn overview(readiness: &Readiness, memory: &Memory) -> Html {
+    html! {
+        <section class="ui-card rd-card" aria-label="Your topics">
+            <header class="rd-heading"><h2>{ "Your topics" }</h2>{ totals(readiness) }</header>
+            { tiles(&readiness.topics, memory) }
+            { rule() }
+        </section>
+    }
+}
+
+pub(super) fn tiles(topics: &[Topic], memory: &Memory) -> Html {
+    html! { <ul class="rd-topics">{ for topics.iter().map(|topic| html! { <li>{ tile(topic, memory) }</li> }) }</ul> }
+}
+
+pub(super) fn tile(topic: &Topic, memory: &Memory) -> Html {
+    let (class, glyph) = match topic.standing() {
+        Standing::Solid => ("is-solid", Some("done")),
+        Standing::Weak if topic.has_mistakes() => ("is-weak", Some("x")),
+        Standing::Weak => ("is-unproven", Some("half")),
+        Standing::NotAsked => ("is-new", None),
+    };
+    html! {
+        <span class={classes!("rd-topic", class)}>
+            <b>{ topic.name }</b>
+            <span class="rd-standing">if let Some(name) = glyph { <Glyph {name} /> }{ standing(topic) }</span>
+            <span class="rd-counts">{ for counts(topic, memory).into_iter().map(|text| html! { <span>{ text }</span> }) }</span>
+        </span>
+    }
+}
+
+/// Returns what a tile shows below the topic's name, for a screen reader.
+pub(super) fn description(topic: &Topic, memory: &Memory) -> String {
+    format!("{}. {}", standing(topic), counts(topic, memory).join(", "))
+}
+
+pub(super) fn totals(readiness: &Readiness) -> Html {
+    let count = |standing| readiness.topics.iter().filter(|topic| topic.standing() == standing).count();
+    let [solid, weak, new] = [Standing::Solid, Standing::Weak, Standing::NotAsked].map(count);
+    html! { <p class="iv-note">{ format!("{solid} solid, {weak} weak, {new} not yet asked. Solid means that {SOLID} of your last {RECENT} marked questions were right.") }</p> }
+}
+
+pub(super) fn rule() -> Html {
+    let text = "Lessons, Quiz me and interviews all count, at any level. Each question counts once, with your latest answer. \
+        A self-assessed answer is right if it has every key point, but cannot make a topic solid. A prediction before its \
+        idea is taught does not count. None of this predicts the result of a real interview.";
+    html! { <p class="iv-note rd-rule">{ text }</p> }
+}
+
+fn standing(topic: &Topic) -> &'static str {
+    match topic.standing() {
+        Standing::Solid => "Solid",
+        Standing::Weak if topic.has_mistakes() => "Weak",
+        Standing::Weak => "Weak: too few marked",
+        Standing::NotAsked => "Not yet asked",
+    }
+}
+
+fn counts(topic: &Topic, memory: &Memory) -> Vec<String> {
+    let mut counts = Vec::new();
+    for (tally, name) in [(topic.marked, "marked"), (topic.self_assessed, "self-assessed")] {
+        if tally.of > 0 {
+            counts.push(format!("{} of {} {name}", tally.right, tally.of));
+        }
+    }
+
+    if counts.is_empty() {
+        let lessons = course_entries().iter().filter(|lesson| lesson.module == topic.name);
+        let done = lessons.clone().filter(|lesson| memory.has_passed(lesson.name)).count();
+        counts.push(format!("{done} of {} lessons done", lessons.count()));
+    }
+    counts
+}
