@@ -1,6 +1,8 @@
 //! Browser tests of interview practice, by keyboard: open and computed questions, the cluster shown with them, the
 //! clock and the saved result.
 
+mod readiness;
+
 use lab_lessons::{AnsweredBy, Kind, answers, lessons};
 
 use crate::{page::Page, server::Server};
@@ -33,6 +35,11 @@ impl Candidate {
         }
         page.press_button("Begin").await;
         self.wait_for_place("Question 1 of 3").await;
+    }
+
+    async fn follow(&self, link: &str) {
+        self.page.find("link", link).await.focus().await;
+        self.page.press("Enter").await;
     }
 
     async fn wait_for_place(&self, place: &str) {
@@ -136,17 +143,15 @@ async fn a_chain_ends_in_an_open_question_and_the_result_is_kept() {
             scores.ends_with(&format!(" of 2\nMarked\n2 of {}\nSelf-assessed", model.points.len() + 1)),
             "{scores}"
         );
-        let last = page
-            .eval("[...document.querySelectorAll('details[open] .iv-model')].at(-1).querySelector('p').innerText")
-            .await;
-        assert_eq!(last, model.model.replace(['`', '*'], ""));
+        let open = page.text("details[open]:has(.iv-missed) .iv-model p").await;
+        assert_eq!(open, model.model.replace(['`', '*'], ""));
     };
     shows_the_result().await;
     page.screenshot("interview-end").await;
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
     page.reload().await;
     shows_the_result().await;
-    page.eval("document.querySelector('.iv-review a').click()").await;
+    page.eval("document.querySelector('.iv-review small a').click()").await;
     page.until("the lesson", "document.querySelector('.iv-site') === null", |is_gone| is_gone == true).await;
     page.eval("history.back()").await;
     shows_the_result().await;
@@ -169,7 +174,20 @@ async fn a_follow_up_runs_on_the_cluster_and_a_missed_point_returns() {
     let (page, model) = (&candidate.page, answers::get("Q043").expect("the question about a leader's crash"));
     page.eval(r#"localStorage['kafka-lab.learner'] = '{"sitting": {"rounds": [{"open": "Q043"}]}}'"#).await;
     page.goto(&server.url("/#interview")).await;
+    page.find("textbox", "Your answer").await.focus().await;
+    page.press("a").await;
+
+    // The model answer would give the marked question away.
+    page.press_button("Test it on the cluster").await;
+    candidate.wait_for_place("Question 1 of 1, on the cluster").await;
+    page.reload().await;
+    candidate.answer().await;
+    assert!(page.try_find("region", "Model answer").await.is_none());
+    candidate.lock_in("Not sure").await;
     page.press_button("Show the model answer").await;
+    page.find("region", "Model answer").await;
+    assert_eq!(page.text(".iv-given p").await, "a");
+
     for point in &model.points[1..] {
         page.choose("checkbox", &point.text.replace('`', "")).await;
     }
@@ -183,10 +201,6 @@ async fn a_follow_up_runs_on_the_cluster_and_a_missed_point_returns() {
     )
     .await;
     page.press_button("Show the model answer").await;
-    page.press_button("Test it on the cluster").await;
-    candidate.wait_for_place("Question 1 of 1, on the cluster").await;
-    candidate.answer().await;
-    candidate.lock_in("Not sure").await;
     page.press_button("See the results").await;
 
     page.find("region", "Key points to review").await;
@@ -195,6 +209,20 @@ async fn a_follow_up_runs_on_the_cluster_and_a_missed_point_returns() {
     let missed = page.text(".iv-due li").await;
     assert!(missed.starts_with(&model.points[0].text.replace('`', "")) && missed.lines().count() == 1, "{missed}");
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
+
+    // Covering the point clears it, and leaves the report as it is.
+    candidate.follow("Answer these questions again").await;
+    page.press_button("Test it on the cluster").await;
+    candidate.wait_for_place("Review, on the cluster").await;
+    page.press_button("Skip question").await;
+    for point in &model.points {
+        let note = if point == &model.points[0] { " Missed last time" } else { "" };
+        page.choose("checkbox", &(point.text.replace('`', "") + note)).await;
+    }
+    page.press_button("Back to your review").await;
+    page.find("region", "Your topics").await;
+    assert_eq!(page.text(".iv-score").await, scores);
+    assert_eq!(page.text(".iv-due").await, "");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     candidate.page.close().await;
 }

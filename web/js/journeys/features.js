@@ -68,6 +68,18 @@ export async function interviewQuestion(page, host) {
 }
 
 /** @type {Journey} */
+export async function interviewReport(page, host) {
+  await page.open(`${host.url}#interview`);
+  await page.press('Begin');
+  await page.press('Skip question');
+  await page.press('End interview');
+  await page.press('Try it again', 'a');
+  await page.press('Back to your review');
+  await page.press('Practise these two topics');
+  await page.shows('.iv-place', /^Question 1 of 10/);
+}
+
+/** @type {Journey} */
 export async function challengeSolved(page, host) {
   await runProgram(page, host, readFileSync(RIGHT_PROGRAM, 'utf8'));
   await page.shows('.ch-status', /rounds passed/);

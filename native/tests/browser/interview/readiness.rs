@@ -1,0 +1,117 @@
+//! Browser tests of the topics' standing, the report, the review and an interview's downloads.
+
+use serde_json::{Value, json};
+
+use super::Candidate;
+use crate::{page::Page, server::Server};
+
+const STORED: &str = "JSON.parse(localStorage['kafka-lab.learner'])";
+const ANSWERED_TOPICS: &str = "[...document.querySelectorAll('[name=topic]')]
+    .map(it => `${it.ariaLabel}: ${it.getAttribute('aria-description')}`).filter(it => !it.includes('Not yet asked'))";
+/// Counts the downloads that overlap, and fails those of one lesson while `isFailing` is set.
+const WATCH_DOWNLOADS: &str = "(() => {
+    const real = fetch, file = JSON.parse(document.getElementById('lessons').textContent).acks;
+    let running = 0;
+    Object.assign(window, { isFailing: true, overlapping: 0 });
+    window.fetch = address => {
+        if (isFailing && address == file) return Promise.reject(new Error('offline'));
+        overlapping = Math.max(overlapping, ++running);
+        return real(address).finally(() => running--);
+    };
+})()";
+
+/// Returns a wrong answer as 0.6.0 stored it.
+fn missed(lesson: &str, quiz: &str, concept: &str) -> Value {
+    json!({ "at_ms": 1, "lesson": lesson, "quiz": quiz, "concept": concept, "level": "I", "follow": false, "right": false, "sure": false })
+}
+
+async fn open_with(page: &Page, server: &Server, stored: &Value) {
+    page.goto(&server.url("/#challenges")).await;
+    page.eval(&format!("localStorage['kafka-lab.learner'] = {}", json!(stored.to_string()))).await;
+    page.goto(&server.url("/#interview")).await;
+}
+
+#[tokio::test]
+async fn answers_of_every_release_count_under_their_topics_and_a_failed_download_is_reported() {
+    let Some(server) = Server::serve() else { return };
+    let candidate = Candidate { page: Page::open(&server.url("/#challenges"), 1366, 650).await };
+    let page = &candidate.page;
+    let mut answers = Vec::new();
+    for name in (1..=6).map(|minor| format!("0.{minor}.0-storage")).chain(["absorbed-lessons".into()]) {
+        let text = std::fs::read_to_string(format!("{}/../web/testdata/{name}.json", env!("CARGO_MANIFEST_DIR")));
+        let stored: Value = serde_json::from_str(&text.expect("a fixture")).expect("JSON");
+        answers.extend_from_slice(stored["answers"].as_array().expect("answers"));
+    }
+    // A kind that the bank no longer has, and a question in the learner's own words.
+    answers.extend([missed("cluster", "quorum-margin", "majority"), missed("acls", "secure", "security")]);
+
+    open_with(page, &server, &json!({ "answers": answers })).await;
+    page.find("form", "Interview").await;
+    let expected = [
+        "Topics and partitions: Weak. 0 of 3 self-assessed",
+        "Replication: Weak. 0 of 4 marked",
+        "KRaft controllers: Weak. 0 of 1 marked",
+        "Security: Weak. 0 of 1 self-assessed",
+    ];
+    assert_eq!(page.eval(ANSWERED_TOPICS).await, json!(expected));
+    assert!(page.is_fully_visible(".rd-topics").await);
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+
+    page.eval(WATCH_DOWNLOADS).await;
+    page.press_button("Begin").await;
+    let is_reported = "document.querySelector('.rd-status').innerText.includes('“acks” did not load')";
+    page.until("the failure", is_reported, |it| it == true).await;
+    assert_eq!(page.eval("overlapping >= 50").await, true);
+    page.eval("isFailing = false").await;
+    page.press_button("Begin").await;
+    candidate.wait_for_place("Question 1 of 8").await;
+    candidate.page.close().await;
+}
+
+#[tokio::test]
+async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
+    let Some(server) = Server::serve() else { return };
+    let candidate = Candidate { page: Page::open(&server.url("/#challenges"), 390, 664).await };
+    let page = &candidate.page;
+    let mut stored: Value =
+        serde_json::from_str(include_str!("../../../../web/testdata/0.6.0-storage.json")).expect("JSON");
+    stored["sitting"]["at"] = 3.into();
+    stored["answers"].as_array_mut().expect("answers").push(missed("cluster", "quorum-margin", "majority"));
+    open_with(page, &server, &stored).await;
+
+    page.find("region", "Your two weakest topics").await;
+    assert_eq!(page.text(".rd-summary .rd-topic > b").await, "Replication\nKRaft controllers");
+    assert!(page.is_fully_visible(".rd-summary .is-primary").await);
+    let report = page.eval(&format!("{STORED}.sitting")).await;
+
+    candidate.follow("Try it again").await;
+    candidate.wait_for_place("Review").await;
+    assert_eq!(page.eval(crate::quiz::TOPICS).await, "invoices");
+    page.press_button("Back to your review").await;
+
+    // The bank no longer has this kind. Its substitute stays due until the right option is chosen.
+    let link = "document.querySelector('[href=\"#review=majority\"]')";
+    page.find("region", "Review next").await;
+    for option in 0.. {
+        page.eval(&format!("{link}.click()")).await;
+        page.find("form", "Question").await;
+        page.eval(&format!("document.querySelectorAll('.choices input')[{option}].click()")).await;
+        candidate.lock_in("Sure").await;
+        page.press_button("Back to your review").await;
+        page.find("region", "Review next").await;
+        if page.eval(&format!("{STORED}.answers.at(-1).right")).await == true {
+            break;
+        }
+    }
+    assert_eq!(page.eval(&format!("{link} === null")).await, true);
+    assert_eq!(page.eval(&format!("{STORED}.sitting")).await, report);
+
+    page.press_button("Practise these two topics").await;
+    candidate.wait_for_place("Question 1 of 10").await;
+    let lessons = page.eval(&format!("{STORED}.sitting.rounds.flatMap(it => it.first?.lesson ?? [])")).await;
+    let topic = |lesson: &Value| lesson.as_str().and_then(lab_lessons::entry).expect("a lesson").module;
+    let topics = Vec::from_iter(lessons.as_array().expect("a list").iter().map(topic));
+    assert_eq!(topics, [["KRaft controllers"; 4], ["Replication"; 4]].concat());
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    candidate.page.close().await;
+}
