@@ -11,7 +11,6 @@ use lab_lessons::{
     worked_designs::WorkedDesign,
 };
 
-use super::text::{Token, tokens, without_stop_words};
 use crate::{
     base::route::{SANDBOX, design_address},
     pages::site::{
@@ -92,12 +91,15 @@ pub(super) enum Source {
     Context = 25,
 }
 
+impl Source {
+    pub(super) fn weight(self) -> f32 {
+        f32::from(self as u8) / 100.0
+    }
+}
+
 pub(super) struct Phrase {
     pub source: Source,
     pub text: String,
-    pub tokens: Vec<Token>,
-    /// The number of words in `text`, not counting stop words such as "the".
-    pub length: usize,
 }
 
 pub(super) struct Item {
@@ -134,8 +136,7 @@ impl Item {
 
     fn with(mut self, source: Source, texts: impl IntoIterator<Item = impl Into<String>>) -> Self {
         for text in texts.into_iter().map(Into::into) {
-            let tokens = tokens(&text);
-            self.phrases.push(Phrase { source, length: without_stop_words(&tokens).len(), text, tokens });
+            self.phrases.push(Phrase { source, text });
         }
         self
     }
@@ -152,7 +153,7 @@ pub(super) fn items(lessons: &[Entry], contents: &Contents, answers: &[Answer]) 
     let questions = coverage::all().map(|entry| question(&entry, answers));
     lessons
         .iter()
-        .map(lesson)
+        .map(|entry| lesson(entry).with(Source::Context, descriptions(entry, contents, answers)))
         .chain(pages.iter().map(module))
         .chain(comparisons)
         .chain(contents.errors.iter().map(message))
@@ -190,6 +191,31 @@ fn lesson(lesson: &Entry) -> Item {
         .with(Source::Context, [lesson.module])
 }
 
+/// Returns what the model answers and the error pages say that `lesson` shows. The lesson's own text is downloaded
+/// only when it is opened.
+fn descriptions<'a>(lesson: &Entry, contents: &'a Contents, answers: &'a [Answer]) -> Vec<&'a String> {
+    // They would reveal an incident's cause.
+    if lesson.boss {
+        return Vec::new();
+    }
+
+    let mut texts = Vec::new();
+    for answer in answers {
+        if answer.link.lesson == lesson.name {
+            texts.extend([&answer.question, &answer.link.caption]);
+        }
+        for point in &answer.points {
+            if point.evidence.as_ref().is_some_and(|evidence| evidence.lesson == lesson.name) {
+                texts.push(&point.text);
+            }
+        }
+    }
+
+    let links = contents.errors.iter().flat_map(|page| &page.links);
+    texts.extend(links.filter(|link| link.lesson == lesson.name).map(|link| &link.caption));
+    texts
+}
+
 fn article(chapter: Chapter, kind: Kind, article: &Article) -> Item {
     let names = article.aliases.iter().map(String::as_str).chain([article.name]);
     let exceptions = names.filter(|name| name.ends_with("Exception")).map(split_camel_case);
@@ -213,6 +239,7 @@ fn message(page: &ErrorPage) -> Item {
     item.deciding = page.deciding.clone();
     item.with(Source::Keyword, page.messages.iter().chain(&page.codes))
         .with(Source::Context, page.causes.iter().map(|cause| &cause.title).chain([&page.summary]))
+        .with(Source::Context, page.causes.iter().flat_map(|cause| cause.paragraphs.iter().chain([&cause.check])))
 }
 
 fn worked_design(design: &WorkedDesign) -> Item {
@@ -243,7 +270,9 @@ fn comparison(page: &Page, table: &Comparison) -> Item {
 /// answers.
 fn question(question: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
     let answer = answers.iter().find(|answer| answer.id == question.id);
-    let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);
+    let texts = answer
+        .into_iter()
+        .flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer, &a.mistake.claim, &a.mistake.correction]);
     Item::new(Kind::Question, &question.text.replace('`', ""), "Model answer".into(), answer_address(question.id))
         .with(Source::Context, texts)
 }

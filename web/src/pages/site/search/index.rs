@@ -1,34 +1,33 @@
-//! Search ranking. Typos in the query are corrected, and synonyms produce variants of it. An item matches if it
-//! contains every word of one variant. If hardly any does, a longer query also matches with one word missing. The
-//! page on an error message that the query contains comes before all of them. Without such a page, search adds the
-//! pages that quote the query, and near misses.
+//! Chooses the results of a search. Typos in the query are corrected, synonyms produce variants of it, and each item
+//! is ranked by the variant that suits it best. The page on an error message that the query contains comes before all
+//! of them. Without such a page, search adds the pages that quote the query, and near misses.
 
-use std::cmp::Reverse;
-
-use lab_common::sorted::SortedMap;
 use lab_lessons::{Entry, answers::Answer, pasted::near};
 use lab_picture::Order;
 
 use super::{
-    MAX_QUERY_CHARS,
     catalog::{self, Item, Kind, Phrase, Source},
     logs::LogSearch,
+    query::Form,
+    ranking::Ranking,
     text::{Token, is_one_edit_apart, tokens, without_stop_words},
 };
 use crate::pages::site::{handbook::Contents, reference::rows};
 
 const MAX_HITS: usize = 10;
 const MAX_HITS_PER_KIND: usize = 4;
-/// The number of full matches below which partial ones are added, and the lengths of query that can match partly.
+/// The number of full matches of a name below which partial ones are added.
 const FEW_HITS: usize = 3;
-const PARTIAL_WORDS: std::ops::RangeInclusive<usize> = 3..=8;
-/// A search result is dropped if its score is less than this percentage of the best result's score.
-const CUTOFF_PERCENT: u32 = 30;
+/// The least score of an item that lacks some of a query's words.
+const MIN_SCORE: f32 = 0.22;
+/// A search result is dropped if its score is less than this share of the best result's score.
+const CUTOFF: f32 = 0.3;
 /// The minimum word length for typo correction. Shorter words are one edit away from too many unrelated words.
 const MIN_TYPO_LENGTH: usize = 5;
 
 pub(super) struct Index {
     items: Vec<Item>,
+    ranking: Ranking,
     logs: LogSearch,
     contents: &'static Contents,
     answers: &'static [Answer],
@@ -38,13 +37,13 @@ pub(super) struct Index {
 
 pub(super) struct Hit<'a> {
     pub item: &'a Item,
-    /// The query words that matched `item`, after typo correction and synonym replacement.
+    /// The words of the query, after typo correction and synonym replacement.
     pub tokens: Vec<Token>,
     /// Whether `item` is only related to the query, and may be about something else.
     pub is_near_miss: bool,
     /// The part of the query that a cause on the item's page quotes.
     quotation: Option<&'a str>,
-    score: u32,
+    score: f32,
 }
 
 impl Index {
@@ -56,7 +55,7 @@ impl Index {
             }
         }
         let items = catalog::items(lessons, contents, answers);
-        Self { logs: LogSearch::new(&items), items, contents, answers, synonyms }
+        Self { ranking: Ranking::new(&items), logs: LogSearch::new(&items), items, contents, answers, synonyms }
     }
 
     /// Returns up to `MAX_HITS` items that match `query`, best first, with at most `MAX_HITS_PER_KIND` of each kind
@@ -76,7 +75,8 @@ impl Index {
     /// Returns everything that was found for `query`, best first. An item may occur more than once.
     fn candidates(&self, query: &str) -> Vec<Hit<'_>> {
         let found = self.logs.find(&self.items, query);
-        let mut ranked = if query.chars().count() <= MAX_QUERY_CHARS { self.ranked(query) } else { Vec::new() };
+        let form = Form::of(query);
+        let mut ranked = self.ranked(query, form);
         for hit in &mut ranked {
             // A log line can have all its words on a page without being that page's message.
             hit.is_near_miss |= hit.item.kind == Kind::Message && query.contains(": ");
@@ -93,12 +93,21 @@ impl Index {
                 hits.extend(self.named(name).map(|item| Hit { quotation: Some(quotation), ..Hit::new(item, false) }));
             }
         }
-        hits.extend(ranked);
+
+        // A setting or an error code that the query names is closer to it than a near miss.
+        let has_partial_matches = form == Form::Sentence && !ranked.is_empty();
+        if is_answered {
+            hits.append(&mut ranked);
+        }
         for index in found.entries {
             hits.push(Hit::new(&self.items[index], false));
         }
+        hits.append(&mut ranked);
 
-        if !is_answered && let Some(areas) = &self.contents.areas {
+        if !is_answered
+            && !has_partial_matches
+            && let Some(areas) = &self.contents.areas
+        {
             for name in near::misses(query, areas, &self.contents.errors, self.answers) {
                 hits.extend(self.named(name).map(|item| Hit::new(item, true)));
             }
@@ -117,37 +126,38 @@ impl Index {
         })
     }
 
-    /// Returns the items that have the words of `query`, best first.
-    fn ranked(&self, query: &str) -> Vec<Hit<'_>> {
-        let variants = self.variants(&tokens(query));
-        let mut ranked = self.matches(&variants);
-        if ranked.len() < FEW_HITS {
-            let partial = self.matches(&shortened(&variants)).into_iter().map(|hit| Hit {
-                score: hit.score / 2,
-                is_near_miss: true,
-                ..hit
-            });
-            let partial: Vec<Hit> =
-                partial.filter(|hit| ranked.iter().all(|it| !std::ptr::eq(it.item, hit.item))).collect();
-            ranked.extend(partial);
+    /// Returns the items that have enough of the words of `query`, best first.
+    fn ranked(&self, query: &str, form: Form) -> Vec<Hit<'_>> {
+        let mut ranked = Vec::from_iter(self.items.iter().map(|item| Hit::new(item, true)));
+        for variant in self.variants(&form.tokens(query)) {
+            let known = variant.iter().filter(|token| self.ranking.contains(token)).count();
+            if known * 2 <= variant.len() {
+                // The query is about something else.
+                continue;
+            }
+
+            let min_words = form.min_words(variant.len());
+            for (hit, relevance) in ranked.iter_mut().zip(self.ranking.rate(&variant, form)) {
+                let is_complete = relevance.words == variant.len();
+                let is_match = is_complete || (relevance.words >= min_words && relevance.score >= MIN_SCORE);
+                let score = relevance.score * hit.item.kind.weight() as f32;
+                hit.is_near_miss &= !is_complete;
+                if is_match && score > hit.score {
+                    hit.score = score;
+                    hit.tokens.clone_from(&variant);
+                }
+            }
         }
-        ranked.order_by_key(|hit| Reverse(hit.score));
-        let cutoff = ranked.first().map_or(0, |best| best.score * CUTOFF_PERCENT / 100);
+
+        // Part of a name may well name something else, so it ranks below every full match.
+        let is_fallback = |hit: &Hit| form != Form::Sentence && hit.is_near_miss;
+        let needs_fallback = ranked.iter().filter(|hit| !hit.is_near_miss).count() < FEW_HITS;
+        ranked.retain(|hit| hit.score > 0.0 && (needs_fallback || !is_fallback(hit)));
+        ranked.order_by(|a, b| is_fallback(a).cmp(&is_fallback(b)).then(b.score.total_cmp(&a.score)));
+
+        let cutoff = ranked.first().map_or(0.0, |best| best.score * CUTOFF);
         ranked.retain(|hit| hit.score >= cutoff);
         ranked
-    }
-
-    /// Returns the items that match any of `variants`, each with its best score.
-    fn matches(&self, variants: &[Vec<Token>]) -> Vec<Hit<'_>> {
-        let best_variant = |item| {
-            let scored = variants.iter().filter_map(|variant| Some((score(item, variant)?, variant)));
-            scored.max_by_key(|(score, _)| *score).map(|(score, tokens)| Hit {
-                tokens: tokens.clone(),
-                score,
-                ..Hit::new(item, false)
-            })
-        };
-        self.items.iter().filter_map(best_variant).collect()
     }
 
     /// Returns the queries to search for when the user has entered `typed`. The first is the input with typos
@@ -171,36 +181,26 @@ impl Index {
     /// Corrects a typo: returns the most frequent indexed word that is one edit away from `token`. Returns `None` if
     /// `token` already matches a word or is too short.
     fn correction(&self, token: &Token) -> Option<Token> {
-        let words = |has_context: bool| {
-            let phrases = self.items.iter().flat_map(|item| &item.phrases);
-            let phrases = phrases.filter(move |phrase| has_context || phrase.source != Source::Context);
-            phrases.flat_map(|phrase| &phrase.tokens).chain(self.synonyms.iter().flat_map(|(typed, _)| typed))
-        };
-        if token.word.len() < MIN_TYPO_LENGTH || words(true).any(|known| token.similarity(known) > 0) {
+        let synonyms = || self.synonyms.iter().flat_map(|(typed, _)| typed);
+        let words = || self.ranking.words().chain(synonyms());
+        if token.word.len() < MIN_TYPO_LENGTH || words().any(|known| token.similarity(known) > 0) {
             return None;
         }
+
         let is_close = |known: &&Token| {
             is_one_edit_apart(&token.word, &known.word)
                 || (token.stem.len() >= MIN_TYPO_LENGTH && is_one_edit_apart(&token.stem, &known.stem))
         };
-        let mut counts = SortedMap::<&str, usize>::new();
-        for known in words(false).filter(is_close) {
-            *counts.entry(&known.word).or_default() += 1;
-        }
-        let best = counts.into_iter().max_by_key(|(word, count)| (is_one_edit_apart(&token.word, word), *count));
-        best.map(|(word, _)| Token::new(word))
+        let uses =
+            |known: &Token| self.ranking.uses_in_names(&known.word) + synonyms().filter(|it| *it == known).count();
+        let candidates = words().filter(is_close).filter(|known| uses(known) > 0);
+        candidates.max_by_key(|known| (is_one_edit_apart(&token.word, &known.word), uses(known))).cloned()
     }
-}
-
-/// Returns each query of a few words with each of its words left out in turn.
-fn shortened(queries: &[Vec<Token>]) -> Vec<Vec<Token>> {
-    let queries = queries.iter().filter(|query| PARTIAL_WORDS.contains(&query.len()));
-    queries.flat_map(|query| (0..query.len()).map(|index| [&query[..index], &query[index + 1..]].concat())).collect()
 }
 
 impl<'a> Hit<'a> {
     fn new(item: &'a Item, is_near_miss: bool) -> Self {
-        Self { item, tokens: Vec::new(), is_near_miss, quotation: None, score: 0 }
+        Self { item, tokens: Vec::new(), is_near_miss, quotation: None, score: 0.0 }
     }
 
     /// Returns the line shown under a search result's title, normally the item's description. If the query matched one
@@ -211,7 +211,9 @@ impl<'a> Hit<'a> {
         }
 
         let Item { kind, detail, phrases, .. } = self.item;
-        let matched = phrases.iter().find(|phrase| self.tokens.iter().all(|token| similarity(token, phrase) > 0));
+        let mut names = phrases.iter().filter(|phrase| phrase.source != Source::Context);
+        let matched = names.find(|phrase| count_matches(&self.tokens, &phrase.text) == self.tokens.len());
+        let matched = matched.or_else(|| self.closest_problem());
         match (kind, matched.map(|phrase| (phrase.source, &phrase.text))) {
             (Kind::Lesson, Some((Source::Term | Source::Keyword, text))) => {
                 format!("Covers {text} ·{}", detail.rsplit('·').next().unwrap_or_default())
@@ -221,28 +223,19 @@ impl<'a> Hit<'a> {
             _ => detail.clone(),
         }
     }
-}
 
-/// Returns the relevance of `item` to `query`, or `None` if a query word does not occur in the item. The score is
-/// higher when all the words occur in the same text, such as the title, and make up most of it.
-fn score(item: &Item, query: &[Token]) -> Option<u32> {
-    let mut sum = 0;
-    for token in query {
-        let weighted = item.phrases.iter().map(|phrase| similarity(token, phrase) * phrase.source as u32);
-        sum += weighted.max().filter(|best| *best > 0)?;
+    /// Returns the lesson's problem that has the most words of the query, if it has at least half of them.
+    fn closest_problem(&self) -> Option<&Phrase> {
+        let count = |phrase: &&Phrase| count_matches(&self.tokens, &phrase.text);
+        let problems = self.item.phrases.iter().filter(|phrase| phrase.source == Source::Problem);
+        problems.max_by_key(count).filter(|phrase| count(phrase) >= self.tokens.len().div_ceil(2).max(2))
     }
-    let together = item.phrases.iter().map(|phrase| {
-        let weakest = query.iter().map(|token| similarity(token, phrase)).min().unwrap_or_default();
-        let filled_percent = (100 * query.len() / phrase.length.max(query.len())) as u32;
-        // A query that states a lesson's whole problem is as good as one of its terms.
-        let is_stated = matches!(phrase.source, Source::Problem) && filled_percent == 100;
-        weakest * (if is_stated { Source::Term } else { phrase.source }) as u32 * (100 + filled_percent) / 200
-    });
-    Some((sum / query.len() as u32 + together.max().unwrap_or_default()) * item.kind.weight())
 }
 
-fn similarity(token: &Token, phrase: &Phrase) -> u32 {
-    phrase.tokens.iter().map(|other| token.similarity(other)).max().unwrap_or_default()
+/// Returns how many words of `query` occur in `text`.
+fn count_matches(query: &[Token], text: &str) -> usize {
+    let words = tokens(text);
+    query.iter().filter(|token| words.iter().any(|word| token.similarity(word) > 0)).count()
 }
 
 #[cfg(test)]
@@ -250,7 +243,7 @@ mod tests {
     use std::sync::LazyLock;
 
     use lab_lessons::{answers, course_entries, error_pages, handbook, worked_designs};
-    use wasm_bindgen_test::wasm_bindgen_test as test;
+    use wasm_bindgen_test::{console_log, wasm_bindgen_test as test};
 
     use super::*;
     use crate::state::model::preset::PRESETS;
@@ -313,6 +306,58 @@ mod tests {
             ("cannot connect to the broker in docker", "#lesson=server-properties"),
             ("why is my consumer slow today", "#lesson=lag"),
         ]);
+    }
+
+    /// Returns the percentage of the covered symptoms in `file` that have an answer among the first three results.
+    fn measure(name: &str, file: &str) -> usize {
+        let mut covered = 0;
+        let mut answered = 0;
+        for line in file.lines().filter(|line| !line.starts_with('#')) {
+            let [title, _, pages] = Vec::from_iter(line.split(" | "))[..] else { continue };
+            let is_answer = |address: &&str| {
+                let mut starts = pages.split(' ').filter_map(|page| address.strip_suffix(page));
+                starts.any(|start| start.ends_with(['#', '=', '/']))
+            };
+            covered += 1;
+            answered += usize::from(addresses(title).iter().take(3).any(is_answer));
+        }
+
+        console_log!("{name}: {answered} of {covered} covered symptoms have an answer among the first three results");
+        100 * answered / covered
+    }
+
+    #[test]
+    fn symptoms_find_their_answer() {
+        assert!(measure("development", include_str!("../../../../testdata/search/development.txt")) >= 75);
+    }
+
+    /// The limit only detects a collapse. A tighter one would invite tuning on these titles.
+    #[test]
+    fn held_out_symptoms_are_measured() {
+        assert!(measure("held out", include_str!("../../../../testdata/search/held-out.txt")) >= 50);
+    }
+
+    #[test]
+    fn a_sentence_needs_only_its_rare_words() {
+        let found = addresses("consumer reads the same records again after every restart");
+        assert!(found[..3].contains(&"#lesson=committed-means-next"), "{found:?}");
+        assert_in_top_two(&[
+            ("disk keeps growing although retention is one day", "#lesson=retention"),
+            (
+                "we wrote tombstones for several thousand customers on Monday, but their keys haven't disappeared from \
+                 our compacted topic",
+                "#lesson=last-value",
+            ),
+        ]);
+        for query in ["how to bake a chocolate cake", "my cat is sleeping on the sofa", "terraform provider"] {
+            assert_eq!(addresses(query), [""; 0], "{query}");
+        }
+    }
+
+    #[test]
+    fn a_whole_name_ranks_above_its_parts() {
+        assert_eq!(addresses("default.replication.factor")[0], "#handbook=settings/default.replication.factor");
+        assert_eq!(addresses("num.io.threads")[0], "#handbook=answers/Q133");
     }
 
     #[test]

@@ -1,13 +1,20 @@
 //! Words for search: splitting, stemming and comparison.
 
+use pagefind_stem::{Algorithm, Stemmer};
+
+/// The similarity of two forms of one word.
+pub(super) const SAME_STEM: u32 = 100;
+
 /// Words that carry no topic. They are dropped from a query that has other words.
-const STOP_WORDS: &str = "a about against an and apache are between can difference do does explain for how i in is it \
-                          kafka my of on or the to versus vs what when which why with work works";
+const STOP_WORDS: &str = "a about against also although am an and any apache are as be because been being between but by \
+                          can could did difference do does during even explain few for from get gets getting got had has \
+                          have how i if in into is it its just kafka may me might my of on or our should since so some \
+                          sometimes than that the their them then there these they this those though to us versus very vs \
+                          was we were what when which while why will with work working works would you your";
 /// Two-word names, such as "Kafka Connect", whose first word search would normally ignore as too common. A query keeps
 /// both words.
 const NAMES: [(&str, &str); 4] = [("kafka", "connect"), ("kafka", "manager"), ("kafka", "streams"), ("in", "sync")];
-const SUFFIXES: [&str; 6] = ["ing", "ed", "ion", "ence", "ent", "e"];
-const MIN_STEM: usize = 4;
+const APOSTROPHES: [char; 2] = ['\'', '’'];
 
 /// A lower-case word and its stem.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,32 +33,47 @@ impl Token {
     /// is a prefix of `other`, and otherwise 0. Words that start with a digit do not match as prefixes.
     pub(super) fn similarity(&self, other: &Self) -> u32 {
         if self.stem == other.stem {
-            100
+            SAME_STEM
         } else if other.word.starts_with(&self.word) && !self.word.starts_with(|c: char| c.is_ascii_digit()) {
             70
         } else {
             0
         }
     }
+}
 
-    fn is_stop_word(&self) -> bool {
-        STOP_WORDS.split(' ').any(|word| word == self.word)
-    }
+pub(super) fn is_stop_word(word: &str) -> bool {
+    STOP_WORDS.split(' ').any(|stop_word| stop_word == word)
 }
 
 pub(super) fn is_separator(c: char) -> bool {
     !c.is_alphanumeric()
 }
 
+/// Splits `text` into lower-case words. A contraction keeps only the part that matters: "doesn't" becomes "not", and
+/// "broker's" becomes "broker".
+pub(super) fn words(text: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    for word in text.to_lowercase().split(|c| is_separator(c) && !APOSTROPHES.contains(&c)) {
+        let word = word.trim_matches(APOSTROPHES);
+        match word.split_once(APOSTROPHES).unwrap_or((word, "")) {
+            ("", _) => {}
+            (_, "t") | ("cannot", _) => words.push("not".into()),
+            (word, _) => words.push(word.into()),
+        }
+    }
+    words
+}
+
 pub(super) fn tokens(text: &str) -> Vec<Token> {
-    text.split(is_separator).filter(|word| !word.is_empty()).map(Token::new).collect()
+    words(text).iter().map(|word| Token::new(word)).collect()
 }
 
 /// Returns `tokens` without stop words such as "the" and "how". If all of them are stop words, returns them unchanged.
 pub(super) fn without_stop_words(tokens: &[Token]) -> Vec<Token> {
     let starts_name =
         |index: usize| tokens.get(index + 1).is_some_and(|next| NAMES.contains(&(&tokens[index].word, &next.word)));
-    let kept = tokens.iter().enumerate().filter(|(index, token)| !token.is_stop_word() || starts_name(*index));
+    let kept = tokens.iter().enumerate().filter(|(index, token)| !is_stop_word(&token.word) || starts_name(*index));
     let kept: Vec<Token> = kept.map(|(_, token)| token.clone()).collect();
     if kept.is_empty() { tokens.to_vec() } else { kept }
 }
@@ -70,19 +92,10 @@ pub(super) fn is_one_edit_apart(a: &str, b: &str) -> bool {
 
 /// Strips common English endings, so that "rebalance", "rebalances" and "rebalancing" compare equal.
 fn stem(word: &str) -> String {
-    if let Some(base) = word.strip_suffix("ies").or_else(|| word.strip_suffix("ied")) {
-        return format!("{base}y");
-    }
-    let mut stem = word.strip_suffix('s').filter(|rest| rest.len() >= 3 && !rest.ends_with('s')).unwrap_or(word);
-    while let Some(rest) = SUFFIXES.iter().find_map(|end| stem.strip_suffix(end).filter(|rest| rest.len() >= MIN_STEM))
-    {
-        stem = rest;
-    }
-    // A final consonant doubles before an ending: "committed", "lagging".
-    match stem.as_bytes() {
-        [.., x, y] if x == y && b"gpt".contains(y) => stem[..stem.len() - 1].into(),
-        _ => stem.into(),
-    }
+    let stemmer = Stemmer::create(Algorithm::English);
+    let stem = stemmer.stem(word);
+    // Snowball takes the "ance" of "rebalance" for an ending, but leaves the "anc" of "rebalancing".
+    if stem.ends_with("nc") { stemmer.stem(&format!("{stem}e")).into_owned() } else { stem.into_owned() }
 }
 
 #[cfg(test)]
