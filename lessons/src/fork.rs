@@ -52,6 +52,8 @@ const OBSERVE_INTERVAL_MS: u64 = 250;
 const VIEW_WORK_PER_REPLICA: usize = 30;
 /// The number of replicas that make a simulator step one unit of work more expensive.
 const REPLICAS_PER_STEP_WORK: usize = 100;
+/// The number of recent events from which a cluster's activity is estimated.
+const SAMPLED_EVENTS: usize = 1000;
 
 /// A callback that watches a lesson script (a list of commands) as it runs. It receives the simulation and the cluster
 /// observations collected so far. It is called after each command, and periodically during a wait.
@@ -182,6 +184,19 @@ pub(crate) fn fork_bounded(
 
     let reveal = run_bounded(lines, variables, &mut world, &mut evidence, work)?;
     Ok((evidence, reveal))
+}
+
+/// Estimates the work of [`fork_bounded`] from the recent activity of `world`, whose state is `before`.
+pub(crate) fn estimate_work(lines: &[String], variables: &Variables, world: &World, before: &Evidence) -> usize {
+    let lines = expand::expand(lines, variables, before).unwrap_or_default();
+    let wait_ms: u64 = lines.iter().filter_map(|text| line::duration_ms(text.strip_prefix("wait ")?).ok()).sum();
+
+    let count = world.events().len().min(SAMPLED_EVENTS);
+    let oldest = world.events_since(world.events().len() - count).next();
+    let span_ms = oldest.map_or(0, |event| world.now().ms_since(event.at));
+    let events = (wait_ms.saturating_mul(count as u64) / span_ms.max(1)).min(1 << 24) as usize;
+    // Most events come with a simulator step.
+    events * 3 / 2 + replica_count(before) * VIEW_WORK_PER_REPLICA
 }
 
 /// Runs actions, waits and marks on a cluster of any size. Unlike [`run`], it observes only at marks and at the end, and

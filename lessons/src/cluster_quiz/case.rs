@@ -102,7 +102,14 @@ impl<'a> Case<'a> {
         let mut question = self.question(before, rng)?;
         let mut trial = None;
         match cluster {
-            Cluster::Simulated(world) => question.reveal = self.confirm(&question, world, work)?,
+            Cluster::Simulated(world) => {
+                // A script that cannot finish would use up the work that a shorter one needs.
+                if fork::estimate_work(&self.script(), &self.variables, world, before) * self.delays_ms().len() > *work
+                {
+                    return Err(Veto::TooBusy);
+                }
+                question.reveal = self.confirm(&question, world, work)?;
+            }
             Cluster::Real(_) => trial = Trial::new((self.template, self.usage), &question, &self.variables, before),
             Cluster::Attached(_) => {}
         }
@@ -173,15 +180,19 @@ impl<'a> Case<'a> {
         let is_repair = !self.usage.repairs.is_empty();
         let expected = if is_repair { &Value::Bool(true) } else { &self.outcome };
         let reveal = check(&self.script(), 0, expected)?;
-        // A question about this instant has another answer a moment later.
-        if self.usage.unchanged.is_none() {
-            check(&self.script(), DELAY_MS, expected)?;
+        for delay_ms in &self.delays_ms()[1..] {
+            check(&self.script(), *delay_ms, expected)?;
         }
 
         for option in question.options.iter().filter(|option| is_repair && !option.right) {
             check(&self.script_of(&option.name), 0, &Value::Bool(false))?;
         }
         Ok(reveal)
+    }
+
+    /// Returns the delay of each fork. A question about this instant would have another answer a moment later.
+    fn delays_ms(&self) -> &'static [u64] {
+        if self.usage.unchanged.is_some() { &[0] } else { &[0, DELAY_MS] }
     }
 
     fn observe(&self, after: &Evidence) -> Result<Value, Veto> {
