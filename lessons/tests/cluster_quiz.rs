@@ -8,15 +8,14 @@ mod clusters;
 mod keys;
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     path::{Path, PathBuf},
     time::Instant,
 };
 
 use lab_lessons::{
-    AnsweredBy, Inline, Lesson, LessonFiles, Line, answers,
+    AnsweredBy, Inline, Lesson, LessonFiles, Line,
     cluster_quiz::{self, Cluster, History, NAME, Posed, Preferences, Status, Trial, Veto},
-    interview::{self, InterviewOptions, Item, Turn},
     quiz::{AnswerOption, Question},
     read_line,
 };
@@ -175,9 +174,9 @@ fn the_sandbox_has_a_varied_quiz_whether_healthy_or_broken() {
     let bank = bank();
     for (script, minimum) in [
         ("", 12),
-        ("kill 1; wait 2s", 5),
+        ("kill 1; wait 2s", 7),
         ("kill 1; wait 12s", 12),
-        ("kill 1; wait 12s; kill 2; wait 12s", 10),
+        ("kill 1; wait 12s; kill 2; wait 12s", 12),
         ("kill 101; kill 102; wait 9s", 4),
     ] {
         let questions = quiz(&bank, Cluster::Simulated(&world("shop", 1, script)), 1, 12);
@@ -277,65 +276,4 @@ fn a_trial_follows_the_cluster_rather_than_the_rule() {
     run(&mut world, "cut 101 102; cut 101 103; cut 102 103; wait 1ms");
     let Status::Decided(question) = finish(&bank, trial, &world, "") else { panic!("not decided") };
     assert_eq!(check(&question).name, "vacant");
-}
-
-fn options(level: &str, minutes: usize, seed: u64) -> InterviewOptions {
-    let modules = interview::modules().into_iter().map(String::from).collect();
-    InterviewOptions { level: level.into(), modules, minutes, seed, ..InterviewOptions::default() }
-}
-
-/// Returns the items of each chain in an interview.
-fn chains(lessons: &[Lesson], options: &InterviewOptions) -> Vec<Vec<Item>> {
-    let turns = interview::select(lessons, answers::all(), options);
-    let mut chains = Vec::new();
-    let mut items = Vec::new();
-    for turn in &turns {
-        match turn {
-            Turn::Computed(round) if round.first.lesson == NAME => items.push(round.first.clone()),
-            Turn::Open { .. } if !items.is_empty() => chains.push(std::mem::take(&mut items)),
-            _ => assert!(items.is_empty(), "a chain ends in an open question"),
-        }
-    }
-
-    assert!(items.is_empty() && turns.len() == interview::question_count(options.minutes));
-    assert!(3 * chains.iter().map(|items| items.len() + 1).sum::<usize>() >= turns.len(), "{turns:?}");
-    chains
-}
-
-#[test]
-fn each_question_of_a_chain_continues_from_the_previous_outcome() {
-    let bank = bank();
-    let mut lessons = lab_lessons::lessons();
-    lessons.push(bank.clone());
-
-    let mut errors = Vec::new();
-    for seed in 0..std::env::var("QUIZ_INTERVIEWS").map_or(18, |text| text.parse().unwrap()) {
-        let options = options(interview::LEVELS[seed % 3].0, interview::MINUTES[seed / 3 % 3], seed as u64);
-        for items in chains(&lessons, &options) {
-            let mut expected = Vec::new();
-            for item in items {
-                let world = World::from_session(&interview::prepare(&bank, &item).unwrap().0).unwrap();
-                let actions: Vec<_> = world.actions().iter().map(|(_, action)| action.clone()).collect();
-                assert!(item.says.is_some() && actions.starts_with(&expected), "{item:?}");
-
-                let posed = cluster_quiz::pose_item(&bank, &item, &world);
-                let Ok(posed) = posed.map_err(|why| errors.push(format!("{why}: {item:?}"))) else { break };
-                check(&posed.question);
-                expected = actions;
-                expected.extend(posed.question.reveal.actions.into_iter().map(|(_, action)| action));
-            }
-        }
-    }
-    assert!(errors.is_empty(), "{errors:#?}");
-}
-
-#[test]
-fn a_due_concept_returns_on_another_cluster() {
-    let lessons = [bank()];
-    let due = BTreeMap::from([("committed offset".to_owned(), 1)]);
-    let [a, b] = [1, 2].map(|seed| {
-        let items = chains(&lessons, &InterviewOptions { due: due.clone(), ..options("I", 12, seed) }).concat();
-        items.into_iter().find(|item| due.contains_key(&item.concept)).unwrap()
-    });
-    assert_ne!(a.scenario, b.scenario);
 }

@@ -45,13 +45,36 @@ pub(super) fn general(
     rng: &mut Rng,
 ) -> Result<Vec<Subject>, String> {
     let groups = before.view().groups();
-    let ranked = best_partitions(before.view(), &groups, &|it| usize::from(Some(&it.name) == focus), Some(rng));
+    let notable = notable_partitions(before.view());
+    let relevance =
+        |it: &PartitionView| 2 * usize::from(Some(&it.name) == focus) + usize::from(notable.contains(&Some(&it.name)));
+    let ranked = best_partitions(before.view(), &groups, &relevance, Some(rng));
 
     let mut subjects = Vec::new();
     for partition in ranked {
         subjects.push(Subject::of(bank, cluster, before, partition.as_ref(), &groups, rng)?);
     }
     Ok(subjects)
+}
+
+/// Returns one partition for each state that deserves a question although it is no fault: an ISR at its minimum, an ISR
+/// of one with unclean election, an open transaction, and compaction.
+fn notable_partitions(view: &ClusterView) -> [Option<&TopicPartition>; 4] {
+    let mut found = [None; 4];
+    for partition in partitions(view) {
+        let Some(log) = leader_log(view, partition) else { continue };
+        let is_replicated = partition.replicas.len() > 1;
+        let states = [
+            is_replicated && partition.isr.len() as i32 == partition.min_insync_replicas,
+            is_replicated && partition.isr.len() == 1 && partition.allows_unclean_election,
+            log.last_stable_offset < log.high_watermark,
+            log.compacts && log.tail.len() > 2,
+        ];
+        for (found, holds) in found.iter_mut().zip(states) {
+            *found = found.or(holds.then_some(&partition.name));
+        }
+    }
+    found
 }
 
 /// Returns at least one subject for the questions about `concern`: its partition, or else those that are closest to its

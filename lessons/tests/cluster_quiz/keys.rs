@@ -34,6 +34,7 @@ use crate::{
 struct Table {
     generated: u64,
     stride: u64,
+    seeds: Vec<u64>,
     state: Vec<State>,
 }
 
@@ -45,7 +46,7 @@ struct State {
     shares_roles: bool,
     on: Vec<String>,
     keys: BTreeMap<String, BTreeSet<String>>,
-    opens_with: Option<String>,
+    opens_with: Option<(String, String)>,
 }
 
 #[derive(Debug, Default)]
@@ -202,9 +203,9 @@ fn the_state_decides_the_answer_of_each_general_kind() {
         for (mode, view) in &views {
             let cluster = cluster(mode, &world, view);
             let mut keys: BTreeMap<_, _> = state.keys.keys().map(|kind| (kind.clone(), BTreeSet::new())).collect();
-            for seed in 0..6 {
-                let is_drawn = |kind: &str| seed == 0 || !bank.quiz(kind).unwrap().draw.is_empty();
-                let is_included = |kind: &str| state.keys.contains_key(kind) && is_drawn(kind);
+            for seed in table().seeds {
+                let has_variants = |kind: &str| seed == 0 || !bank.quiz(kind).unwrap().draw.is_empty();
+                let is_included = |kind: &str| state.keys.contains_key(kind) && has_variants(kind);
                 let preferences = Preferences { seed, ..Preferences::default() };
                 for finding in cluster_quiz::audit(bank, cluster, &world, &preferences, &is_included).unwrap() {
                     let key = finding.result.map_or_else(String::from, |posed| {
@@ -219,8 +220,8 @@ fn the_state_decides_the_answer_of_each_general_kind() {
             for (kind, found) in keys.iter().filter(|(kind, found)| state.keys[*kind] != **found) {
                 failures.push(format!("state {index} on {mode}: {kind} has the keys {found:?}"));
             }
-            if let Some(kind) = &state.opens_with
-                && !crate::quiz(bank, cluster, 1, 3).iter().any(|question| question.name == *kind)
+            if let Some((kind, partition)) = &state.opens_with
+                && !crate::quiz(bank, cluster, 1, 3).iter().any(|it| it.name == *kind && it.stem.contains(partition))
             {
                 failures.push(format!("state {index} on {mode}: {kind} is not among the first questions"));
             }
