@@ -36,6 +36,7 @@
 //! The chain of `Killed` restarts a real node that an earlier question had the learner kill.
 //!
 //! The three files of each subdirectory are appended to those of `cluster-quiz/`. Its `[[part]]` can add `facts`.
+//! `tests/diagnosed_quiz.rs` checks these chains on a table of faults.
 //!
 //! `cargo test -p lab-lessons --test cluster_quiz` checks the bank. `QUIZ_STATES` and `QUIZ_INTERVIEWS` set the numbers
 //! of clusters and interviews.
@@ -230,6 +231,8 @@ impl Reader<'_> {
 
         lesson.bank.variations = raw.variations;
         lesson.words = std::mem::take(&mut self.words);
+        // The titles of the parts follow that of the bank.
+        lesson.words.title = self.english.text.lines().find_map(|it| it.strip_prefix("# ")).unwrap_or_default().into();
         lesson
     }
 
