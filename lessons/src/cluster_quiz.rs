@@ -58,16 +58,6 @@ pub struct Preferences {
     pub kind: Option<String>,
 }
 
-/// The preferences of [`pose`].
-#[derive(Clone, Debug, Default)]
-pub struct Wishes {
-    pub seed: u64,
-    /// The names of the kinds asked so far, oldest first.
-    pub recent: Vec<String>,
-    /// The urgency of each concept that is due for review.
-    pub due: BTreeMap<String, u32>,
-}
-
 /// A question, and its relation to the cluster map.
 #[derive(Clone)]
 pub struct Posed {
@@ -88,17 +78,6 @@ pub enum Target {
     Node,
     /// An offset of [`Posed::about`].
     Offset,
-}
-
-/// Selects a question about `cluster`, which is not changed.
-pub fn pose(bank: &Lesson, cluster: Cluster<'_>, wishes: &Wishes) -> Result<Posed, String> {
-    let mut bank = bank.clone();
-    bank.quizzes.retain(|template| !wishes.recent.contains(&template.name));
-
-    let preferences = Preferences { seed: wishes.seed, due: wishes.due.clone(), ..Preferences::default() };
-    let mut history = History::default();
-    let posed = next_question(&bank, cluster, &preferences, &mut history);
-    posed.ok_or_else(|| history.vetoes.pop().unwrap_or_else(|| bank.words.heading("no-question").into()))
 }
 
 /// Reads the bank and its parts from `directory`. An error quotes its line, because the parts' files are joined.

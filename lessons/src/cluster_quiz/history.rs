@@ -58,14 +58,6 @@ impl Situation {
 }
 
 impl History {
-    pub fn len(&self) -> usize {
-        self.entries.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.entries.is_empty()
-    }
-
     /// Returns the step of the latest question, or `None` if it was a general one.
     pub fn step(&self) -> Option<Step> {
         Some(self.entries.last()?.place?.step)
