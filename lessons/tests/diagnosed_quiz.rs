@@ -14,7 +14,7 @@ use lab_common::id::TopicPartition;
 use lab_lessons::{
     Lesson, Line,
     cluster_quiz::{self, Cluster, History, Posed, Preferences, Status, Step},
-    quiz::Question,
+    quiz::{Question, Reveal},
     read_line,
 };
 use lab_picture::{
@@ -31,9 +31,9 @@ use serde::Deserialize;
 
 /// Lists the names of the problems that need a chain. A new problem does not compile until it is in one of the lists.
 macro_rules! problems {
-    ($($name:ident $(($harm:ident))?),*; exempt: $($exempt:ident),*) => {{
+    ($($name:ident $(($harm:ident))?),*; exempt: $($exempt:pat_param),*) => {{
         let name = |problem| match problem {
-            $(Problem::$name $((HarmKind::$harm))?)|* $(| Problem::$exempt)* => format!("{problem:?}"),
+            $(Problem::$name $((HarmKind::$harm))?)|* $(| $exempt)* => format!("{problem:?}"),
         };
         vec![$(name(Problem::$name $((HarmKind::$harm))?)),*]
     }};
@@ -45,14 +45,16 @@ fn problems_with_chains() -> Vec<String> {
         StalledGroup, Application, NetworkFault, FailedDirectory, RemoteStorage, UnderReplicated, Reassignment,
         NodeDown, UnknownBroker, DirectoryMove, Rebalance, ClientRejected, ProducerFailing, ProducerWaiting,
         HangingTransaction, Lag, PrimaryDown, SlowConsumer, Overtaken, ProducerDown, ConsumerDown,
-        Harm(Lost), Harm(Skipped), Harm(ReadTwice), Harm(Aborted), Harm(Blocked);
+        Harm(Lost), Harm(Skipped), Harm(ReadTwice), Harm(Aborted);
         exempt:
         // There is no fault.
-        None,
+        Problem::None,
         // There is no cluster to ask about.
-        NotConnected,
+        Problem::NotConnected,
         // The page's picture of a real node is out of date, so it cannot decide an answer.
-        StaleReport
+        Problem::StaleReport,
+        // Writes are blocked only by a problem of the servers or the network, whose chain is asked instead.
+        Problem::Harm(HarmKind::Blocked)
     )
 }
 
@@ -220,6 +222,7 @@ fn chains(bank: &Lesson, cluster: Cluster<'_>, preferences: &Preferences, errors
             return links;
         };
         errors.extend(flaws(&question));
+        assert!(step != Step::Why || question.reveal == Reveal::default(), "{} plays the repair", question.name);
         links.push(Link { problem: format!("{problem:?}"), step, question, elapsed_ms: start.elapsed().as_millis() });
     }
 }
@@ -268,10 +271,15 @@ fn check_moment(bank: &Lesson, run: &Run, moment: &Moment, errors: &mut Vec<Stri
     }
 
     let view = run.world.view();
-    for (name, cluster) in [("up", Cluster::Real(&view)), ("attach", Cluster::Attached(&view))] {
+    let mut without_epochs = view.clone();
+    for broker in without_epochs.nodes.iter_mut().filter_map(|node| node.broker.as_mut()) {
+        broker.broker_epoch = -1;
+    }
+    for name in &moment.also {
+        let cluster = if name == "up" { Cluster::Real(&view) } else { Cluster::Attached(&without_epochs) };
         let live = chains(bank, cluster, &preferences, errors);
         println!("  on {name}: {:?}", Vec::from_iter(live.iter().map(|link| &link.question.name)));
-        if moment.also.iter().any(|it| it == name) && live.first().is_none_or(|link| link.problem != moment.problem) {
+        if live.first().is_none_or(|link| link.problem != moment.problem) {
             errors.push(format!("on {name}, the first question is not about {}", moment.problem));
         }
     }

@@ -28,7 +28,10 @@ pub(super) fn describe_servers(subject: &mut Subject, view: &ClusterView) {
     subject.set("paused", nodes(&|node| node.process == ProcessState::Paused));
     subject.set("down_nodes", nodes(&|node| node.process == ProcessState::Down));
     subject.set("unwritable", nodes(&has_storage_error));
-    subject.set("unregistered", nodes(&|node| node.broker.as_ref().is_some_and(|it| it.broker_epoch < 0)));
+    // `attach` cannot read a broker epoch.
+    let has_epochs = subject.variables.0.get("attached") == Some(&Value::Bool(false));
+    subject
+        .set("unregistered", nodes(&|node| has_epochs && node.broker.as_ref().is_some_and(|it| it.broker_epoch < 0)));
 
     if let Some(id) = controllers(view).find_map(|node| node.cluster_id.as_deref()) {
         subject.set("cluster_id", id.into());

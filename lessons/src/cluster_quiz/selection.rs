@@ -12,7 +12,7 @@ use lab_runtime::view::Action;
 use lab_sim::goal::{Evidence, Expr};
 
 use super::{
-    Cluster, History, Posed, Preferences,
+    Cluster, History, Posed, Preferences, Step,
     case::Case,
     fault,
     history::{Place, Situation},
@@ -21,6 +21,7 @@ use super::{
 use crate::{
     Lesson,
     model::bank::{DiagnosisChain, Link},
+    quiz::Reveal,
 };
 
 /// The work that all forks for one general question may take, in the units of [`crate::fork::run_bounded`].
@@ -53,6 +54,11 @@ pub fn next_question(
     if place.is_some() || history.restoration(before.view()).is_some() {
         posed.trial = posed.trial.filter(|trial| matches!(trial.action(), Action::Start { .. }));
     }
+    // The fork that confirms a cause waits for its effect or repairs it, which would give away the next answers.
+    if place.is_some_and(|it| it.step == Step::Why) {
+        posed.question.reveal = Reveal::default();
+    }
+
     history.add(&posed, before.view(), situation, place);
     Some(posed)
 }
@@ -133,18 +139,17 @@ impl<'a> Selection<'a> {
         for (template, usage) in self.bank.kinds().filter(|(it, _)| !self.history.has_kind(&it.name, self.situation)) {
             let is_at_risk =
                 |it: &Subject| usage.urgent.as_ref().is_some_and(|urgent| it.variables.holds(urgent, self.before));
-            let urgent = subjects.iter().position(is_at_risk);
+            let is_urgent = subjects.iter().any(is_at_risk);
             let review = if self.preferences.due.contains_key(&template.concept) { 100 } else { 0 };
             let weight = usage.priority + review + self.rng.u32(..100);
-            let rank = (self.history.last_use(&template.name), urgent.is_none(), Reverse(weight));
-            kinds.push((rank, &template.name, urgent));
+            let rank = (self.history.last_use(&template.name), !is_urgent, Reverse(weight));
+            kinds.push((rank, &template.name));
         }
-        kinds.order_by_key(|(rank, ..)| *rank);
+        kinds.order_by_key(|(rank, _)| *rank);
 
         self.work = MAX_WORK;
-        for (_, kind, urgent) in kinds {
-            let case = urgent.and_then(|index| self.case(kind, &subjects[index..=index], None));
-            let Some(case) = case.or_else(|| self.case(kind, &subjects, None)) else { continue };
+        for (_, kind) in kinds {
+            let Some(case) = self.case(kind, &subjects, None) else { continue };
             let posed = self.pose(kind, &case);
             if let Some(posed) = posed.filter(|it| !self.history.has_question(it)) {
                 return Some((posed, None));

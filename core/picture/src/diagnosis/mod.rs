@@ -69,15 +69,11 @@ impl Diagnosis {
     pub fn concerns(&self, view: &ClusterView) -> Vec<Health> {
         let mut concerns = Vec::new();
         let mut earlier = Vec::new();
-        for harm in &self.harms {
+        // The problem of the status line is the reason why writes are blocked.
+        for harm in self.harms.iter().filter(|it| it.kind != HarmKind::Blocked) {
             let election = self.losing_election.filter(|_| harm.kind == HarmKind::Lost);
             let health = Health { culprit: harm.client, election, ..harms::problem(harm) };
-            let is_pressing = match harm.kind {
-                // Any other problem is the reason why writes are blocked.
-                HarmKind::Blocked => self.health.problem == health.problem,
-                _ => harms::is_recent(view, harm, &self.narratives),
-            };
-            if is_pressing {
+            if harms::is_recent(view, harm, &self.narratives) {
                 concerns.push(health);
             } else if harms::is_lasting(harm) {
                 earlier.push(health);
