@@ -162,15 +162,19 @@ impl Interview {
         if self.performs_step() {
             return self.open_step();
         }
-        let item = self.attempt.item()?;
-        let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
-            let (session, progress) = interview::prepare(&lesson, item)?;
-            let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
-            let mut course = Course::asking(Rc::new(lesson), progress, &backend, item)?;
-            course.play_premise(&mut backend)?;
-            Ok((backend, course))
-        });
+        let opened = open_item(self.attempt.item()?).or_else(|why| self.open_replacement().ok_or(why));
         opened.map_err(|why| self.error = Some(why)).ok()
+    }
+
+    /// Replaces the current question of a chain, which an earlier release may have stored, with one that can be posed.
+    fn open_replacement(&mut self) -> Option<(Backend, Course)> {
+        let Turn::Computed(round) = self.attempt.rounds.get_mut(self.attempt.at)? else { return None };
+        let item = cluster_quiz::replacement(&lab_lessons::lesson(cluster_quiz::NAME).ok()?, &round.first)?;
+        let opened = open_item(&item).ok()?;
+
+        round.first = item;
+        self.save();
+        Some(opened)
     }
 
     /// Returns the marked question that belongs to the current open question, unless its model answer has been shown.
@@ -368,6 +372,17 @@ impl Interview {
 /// Returns the name of the lesson that teaches the question `quiz` of `source`.
 fn teaching_lesson<'a>(source: &'a Lesson, quiz: &str) -> &'a str {
     if source.name == cluster_quiz::NAME { cluster_quiz::lesson_of(source, quiz) } else { &source.name }
+}
+
+/// Simulates the cluster of `item`, and poses its question.
+fn open_item(item: &Item) -> Result<(Backend, Course), String> {
+    let lesson = lab_lessons::lesson(&item.lesson)?;
+    let (session, progress) = interview::prepare(&lesson, item)?;
+    let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
+
+    let mut course = Course::asking(Rc::new(lesson), progress, &backend, item)?;
+    course.play_premise(&mut backend)?;
+    Ok((backend, course))
 }
 
 fn step_scene(course: &Course) -> StepScene {
