@@ -48,10 +48,10 @@ async fn answers_of_every_release_count_under_their_topics_and_a_failed_download
     open_with(page, &server, &json!({ "answers": answers })).await;
     page.find("form", "Interview").await;
     let expected = [
-        "Topics and partitions: Weak. 0 of 3 self-assessed",
-        "Replication: Weak. 0 of 4 marked",
-        "KRaft controllers: Weak. 0 of 1 marked",
-        "Security: Weak. 0 of 1 self-assessed",
+        "Topics and partitions: Weak. Self-assessed: 0/3",
+        "Replication: Weak. Marked: 0/4",
+        "KRaft controllers: Weak. Marked: 0/1",
+        "Security: Weak. Self-assessed: 0/1",
     ];
     assert_eq!(page.eval(ANSWERED_TOPICS).await, json!(expected));
     assert!(page.is_fully_visible(".rd-topics").await);
@@ -113,5 +113,52 @@ async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
     let topics = Vec::from_iter(lessons.as_array().expect("a list").iter().map(topic));
     assert_eq!(topics, [["KRaft controllers"; 4], ["Replication"; 4]].concat());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
+    candidate.page.close().await;
+}
+
+#[tokio::test]
+async fn a_missed_prediction_and_a_missed_hidden_fault_are_cleared_by_right_answers() {
+    let Some(server) = Server::serve() else { return };
+    let candidate = Candidate { page: Page::open(&server.url("/#lesson=isr&step=shrink"), 1366, 650).await };
+    let page = &candidate.page;
+    let missed = async || {
+        page.goto(&server.url("/#interview")).await;
+        page.find("form", "Interview").await;
+        page.text(".iv-review > ul > li > a").await
+    };
+
+    page.choose("radio", "Only an operator").await;
+    page.press_button("Lock in").await;
+    let question = missed().await;
+    assert_eq!(page.eval(ANSWERED_TOPICS).await, json!([]));
+    candidate.follow(&question).await;
+    page.choose("radio", "Staying behind for too long").await;
+    page.press_button("Lock in").await;
+    assert_eq!(missed().await, "");
+
+    let guess = async |index: usize| {
+        let select = format!(
+            "function() {{ this.selectedIndex = {index}; this.dispatchEvent(new Event('change', {{ bubbles: true }})); }}"
+        );
+        for name in ["Which broker", "What is wrong with it"] {
+            page.find("combobox", name).await.call(&select).await;
+        }
+        page.press_button("Lock in").await;
+    };
+    page.goto(&server.url("/#scenario=sandbox")).await;
+    page.find("button", "Kill broker 3").await;
+    if page.try_find("button", "Break something for me").await.is_none() {
+        page.press_button("Inspect").await;
+    }
+    // This selects the first broker and the first fault. The review must repeat them, whatever the next random number.
+    page.eval("void (Math.random = () => 0)").await;
+    page.press_button("Break something for me").await;
+    guess(2).await;
+    page.eval("void (Math.random = () => 0.7)").await;
+    candidate.follow(&missed().await).await;
+    guess(1).await;
+    page.find("link", "Back to your review").await;
+    assert_eq!(missed().await, "");
+    assert_eq!(page.eval(ANSWERED_TOPICS).await, json!(["Replication: Weak: too few marked. Marked: 1/1"]));
     candidate.page.close().await;
 }

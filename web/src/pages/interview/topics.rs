@@ -68,9 +68,9 @@ fn standing(topic: &Topic) -> &'static str {
 
 fn counts(topic: &Topic, memory: &Memory) -> Vec<String> {
     let mut counts = Vec::new();
-    for (tally, name) in [(topic.marked, "marked"), (topic.self_assessed, "self-assessed")] {
+    for (tally, name) in [(topic.marked, "Marked"), (topic.self_assessed, "Self-assessed")] {
         if tally.of > 0 {
-            counts.push(format!("{} of {} {name}", tally.right, tally.of));
+            counts.push(format!("{name}: {}/{}", tally.right, tally.of));
         }
     }
 
