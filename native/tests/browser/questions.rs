@@ -1,8 +1,9 @@
-//! Every kind of lesson question, answered by keyboard on the interview page.
+//! Every kind of lesson question, answered by keyboard on the interview page, and the way of an answer into the review.
 
 use lab_lessons::{Kind, interview::Round, interview::prepare, lesson, lessons, quiz};
+use serde_json::json;
 
-use crate::{interview::SKIP, page::Page, server::Server};
+use crate::{interview::SKIP, page::Page, quiz::ANSWERS, server::Server};
 
 const VERDICT: &str = "document.querySelector('form[aria-label=Question] .result')?.innerText ?? ''";
 
@@ -96,6 +97,9 @@ async fn every_way_to_answer_works_by_keyboard() {
         let candidate = Candidate::ask(&page, &server, "followers-pull/stands").await;
         let lab_lessons::Reply::Number(right) = candidate.question.right() else { panic!("no number") };
         candidate.write("Your number", &(right + more).to_string()).await;
+        if more == 0 {
+            page.reload().await;
+        }
         candidate.lock_in(expected, "number").await;
     }
 
@@ -132,6 +136,9 @@ async fn every_way_to_answer_works_by_keyboard() {
     // Free text, then ticking the key points that it covered.
     let candidate = Candidate::ask(&page, &server, "kill-the-leader/why-kept").await;
     candidate.write("In your own words", "all of them had it").await;
+    page.reload().await;
+    page.until("the typed text", "document.querySelector('.words textarea')?.value", |it| it == "all of them had it")
+        .await;
     candidate.page.press_button("Compare with the key points").await;
     for text in candidate.texts(true) {
         candidate.page.choose("checkbox", &text).await;
@@ -151,5 +158,27 @@ async fn every_way_to_answer_works_by_keyboard() {
     candidate.lock_in("Correct.", "output").await;
 
     assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_prediction_and_a_marked_question_reach_one_review_on_a_phone() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=commit-after"), 390, 664).await;
+    page.choose("radio", "1").await;
+    page.press_button("Lock in").await;
+    page.reload().await;
+    page.find("button", "Kill consumer A").await;
+
+    let candidate = Candidate::ask(&page, &server, "acks/wall").await;
+    for part in [".cl-stage", ".question legend", ".question .option"] {
+        assert!(page.is_fully_visible(part).await, "{part}");
+    }
+    page.choose("radio", &candidate.texts(true)[0]).await;
+    candidate.lock_in("Correct.", "phone").await;
+    assert!(page.is_fully_visible(".question .result").await);
+
+    let prediction = format!("step.{}", lesson("commit-after").expect("a lesson").steps[0].name);
+    assert_eq!(page.eval(ANSWERS).await, json!([[prediction, "untaught", false], ["wall", "marked", true]]));
     page.close().await;
 }

@@ -7,6 +7,9 @@ use crate::{page::Page, server::Server, topics::run};
 /// The names of the user's topics.
 pub const TOPICS: &str =
     "[...new Set(JSON.stringify(lab.view()).match(/(?<=\"topic\":\")[a-z][^\"]*/g))].sort().join()";
+/// The answers from which reviews are scheduled, each as its question, its scoring and whether it was right.
+pub const ANSWERS: &str =
+    "JSON.parse(localStorage['kafka-lab.learner']).answers.map(it => [it.quiz, it.scoring, it.right])";
 const DOWN: &str = "lab.view().nodes.filter(node => node.process == 'down').map(node => node.id)";
 const KIND: &str = "document.querySelector('.qz-panel form')?.dataset.kind ?? null";
 const PANEL: &str = "document.querySelector('.qz-panel')?.innerText ?? ''";
@@ -16,8 +19,11 @@ async fn pose(page: &Page, kind: &str) {
     for _ in 0..100 {
         page.press_button("Quiz me").await;
         page.until("a question", "!document.querySelector('.qz-panel progress')", |it| it == true).await;
-        if page.eval(KIND).await == kind {
-            return;
+        match page.eval(KIND).await.as_str() {
+            Some(posed) if posed == kind => return,
+            Some(_) => {}
+            // A quiz does not repeat its questions.
+            None => page.press_button("End the quiz").await,
         }
     }
     panic!("no question was of the kind {kind}: {}", page.eval(PANEL).await);
@@ -96,10 +102,24 @@ async fn real_events_decide_a_prediction_whose_fault_the_learner_performs() {
     until_panel_says(&page, "Correct: Broker").await;
     assert_eq!(page.eval(DOWN).await, json!([leader]));
 
-    predict_leader(&page).await;
+    let restart = format!("Start broker {leader} again");
+    page.press_button(&restart).await;
+    page.find("form", "Question").await;
+    page.eval("document.querySelector('.qz-panel input').click()").await;
+    page.press_button("Lock in").await;
+    page.find("button", &format!("Now start broker {leader}")).await;
     page.eval("lab.act('kill 101')").await;
     until_panel_says(&page, "Another fault intervened").await;
     until_panel_says(&page, "1 of 1 correct").await;
+    assert_eq!(page.eval(ANSWERS).await, json!([["next-leader", "marked", true]]));
+
+    // The quiz restores what it broke, and nothing else.
+    page.press_button("End the quiz").await;
+    until_panel_says(&page, "it is still down").await;
+    page.press_button(&restart).await;
+    page.until("the end of the quiz", PANEL, |panel| panel == "").await;
+    assert_eq!(page.eval(DOWN).await, json!([101]));
+
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -119,5 +139,52 @@ async fn a_read_only_cluster_is_asked_about_without_a_fault() {
     page.press_button("Lock in").await;
     until_panel_says(&page, "Correct: Offset 2").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_hidden_fault_needs_replication_and_its_first_try_is_reviewed() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=one-broker"), 1366, 650).await;
+    page.press_button("Inspect").await;
+    page.press_button("Break something for me").await;
+    until_panel_says(&page, "needs a partition with two running in-sync replicas").await;
+
+    // This selects the first fault, which pauses broker 1.
+    page.goto(&server.url("/#scenario=sandbox")).await;
+    page.find("button", "Kill broker 3").await;
+    page.eval("void (Math.random = () => 0)").await;
+    page.press_button("Break something for me").await;
+    for (index, reply) in [(2, "you have one more try"), (1, "Correct: Broker 1 is unresponsive")] {
+        let select = format!(
+            "function() {{ this.selectedIndex = {index}; this.dispatchEvent(new Event('change', {{ bubbles: true }})); }}"
+        );
+        for name in ["Which broker", "What is wrong with it"] {
+            page.find("combobox", name).await.call(&select).await;
+        }
+        page.press_button("Lock in").await;
+        until_panel_says(&page, reply).await;
+    }
+    assert_eq!(page.eval(ANSWERS).await, json!([["hidden-fault", "marked", false]]));
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn an_open_question_hides_the_diagnosis_but_not_the_evidence() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=sandbox,A.group.id=billing"), 1366, 650).await;
+    page.act("wait 6s; stop A; wait 6s").await;
+    let is_explained = "/no members|no consumer/i.test(document.querySelector('#cluster').innerText.replace(document.querySelector('.qz-panel')?.innerText, '') \
+        + document.querySelector('[aria-label=Announcements]').textContent)";
+    page.until("the diagnosis", is_explained, |it| it == true).await;
+
+    page.press_button("Quiz me").await;
+    page.find("form", "Question").await;
+    assert_eq!(page.eval(is_explained).await, false);
+    assert!(page.text(".cl-group").await.contains("not running"));
+
+    page.press_button("End the quiz").await;
+    page.until("the diagnosis", is_explained, |it| it == true).await;
     page.close().await;
 }
