@@ -2,7 +2,7 @@
 
 use fastrand::Rng;
 use lab_common::id::{NodeId, NodeKind};
-use lab_lessons::Lesson;
+use lab_lessons::{Lesson, LessonFiles, cluster_quiz::NAME};
 use lab_runtime::view::ClusterView;
 
 /// The time after a fault in which the controllers and the clients react to it.
@@ -91,18 +91,29 @@ pub fn with_shared_roles(mut view: ClusterView) -> ClusterView {
     view
 }
 
-/// Returns a bank whose scripts kill and start controller 10N together with broker N.
-pub fn for_shared_roles(bank: &Lesson) -> Lesson {
-    let doubled = |line: &str| match line.rsplit(' ').collect::<Vec<_>>()[..] {
-        [node, verb @ ("kill" | "start"), ..] => format!("{line}; try {verb} 10{node}"),
-        _ => line.into(),
-    };
+/// Returns a bank whose scripts kill and start controller 10N together with broker N, and observe it as node N.
+pub fn bank_for_shared_roles() -> Lesson {
+    let [lesson, words, quiz] = lab_catalog::files::read_parts(&crate::path("cluster-quiz")).unwrap();
 
-    let mut bank = bank.clone();
-    for lines in bank.quizzes.iter_mut().flat_map(|template| &mut template.lines) {
-        *lines = lines.split("; ").map(doubled).collect::<Vec<_>>().join("; ");
+    let mut shared = String::new();
+    for line in quiz.replace("quorum.leader", "quorum.leader % 100").lines() {
+        let is_repair = line.starts_with("cluster.repair");
+        let script = |text: &str| Vec::from_iter(text.split("; ").map(|it| with_twin(it, is_repair))).join("; ");
+        shared += &Vec::from_iter(line.split('"').map(script)).join("\"");
+        shared.push('\n');
     }
-    bank
+    Lesson::read(&LessonFiles { name: NAME, lesson: lesson.leak(), words: words.leak(), quiz: shared.leak() }).unwrap()
+}
+
+fn with_twin(action: &str, is_repair: bool) -> String {
+    // In a repair, `for` and `when` apply to only one action.
+    let prefix = action.find("=> ").filter(|_| is_repair).map_or("", |at| &action[..at + 3]);
+    match action.rsplit(' ').collect::<Vec<_>>()[..] {
+        [node, verb @ ("kill" | "start"), ..] if node.ends_with('}') && !node.ends_with("name}") => {
+            format!("{action}; {prefix}try {verb} 10{node}")
+        }
+        _ => action.into(),
+    }
 }
 
 /// Removes what `attach` does not learn about the servers. The clients stay, so that a fork can act on them. Returns

@@ -146,9 +146,7 @@ fn is_requested(kind: &str) -> bool {
 }
 
 fn banks() -> [Lesson; 2] {
-    let bank = bank();
-    let shared = clusters::for_shared_roles(&bank);
-    [bank, shared]
+    [bank(), clusters::bank_for_shared_roles()]
 }
 
 #[test]
