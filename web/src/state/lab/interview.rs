@@ -168,6 +168,11 @@ impl Interview {
 
     /// Replaces the current question of a chain, which an earlier release may have stored, with one that can be posed.
     fn open_replacement(&mut self) -> Option<(Backend, Course)> {
+        // A review selects its own substitute, which must keep the concept that is due.
+        if self.review.is_some() {
+            return None;
+        }
+
         let Turn::Computed(round) = self.attempt.rounds.get_mut(self.attempt.at)? else { return None };
         let item = cluster_quiz::replacement(&lab_lessons::lesson(cluster_quiz::NAME).ok()?, &round.first)?;
         let opened = open_item(&item).ok()?;
