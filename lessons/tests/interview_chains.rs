@@ -113,19 +113,22 @@ fn anonymous_text(item: &Item, world: &World, question: &Question) -> String {
 }
 
 /// Returns whether each link of each Advanced chain needs the picture: for every sampled question of the link, another
-/// cluster has a question with the same text and a different key.
+/// cluster has a question with the same text and a different key. Unless it is a number, that key must be one of this
+/// question's options, so that the options do not give the state away either.
 fn links_that_need_the_picture() -> BTreeMap<(u64, String), bool> {
     let mut questions = Vec::new();
     let mut errors = Vec::new();
     for item in sample(&["A"], 4).concat() {
         let Ok((world, question)) = pose(&item).map_err(|why| errors.push(why)) else { continue };
         assert!(!world.actions().is_empty(), "the cluster is not broken: {item:?}");
-        questions.push((anonymous_text(&item, &world, &question), key(&question), item));
+        questions.push((anonymous_text(&item, &world, &question), question, item));
     }
 
     let mut links = BTreeMap::new();
-    for (text, key, item) in &questions {
-        let has_twin = questions.iter().any(|other| other.0 == *text && other.1 != *key);
+    for (text, question, item) in &questions {
+        let is_offered = |key: &str| question.options.iter().any(|it| it.name == key || it.number.is_some());
+        let mut keys = questions.iter().filter(|other| other.0 == *text).map(|other| key(&other.1));
+        let has_twin = keys.any(|other| other != key(question) && is_offered(&other));
         *links.entry((item.seed % MAX_CHAINS, item.quiz.clone())).or_insert(true) &= has_twin;
     }
     println!("{links:?}");

@@ -100,7 +100,13 @@ pub fn pose_item(bank: &Lesson, item: &Item, world: &World) -> Result<Posed, Str
     let (chain, position) = locate(bank, item)?;
     let before = Evidence::begin(&world.view());
     let (case, mut rng) = case(bank, item, &chain.links[position], world, &before)?;
-    Ok(case.pose(Cluster::Simulated(world), &before, &mut { UNLIMITED }, &mut rng)?)
+    let mut posed = case.pose(Cluster::Simulated(world), &before, &mut { UNLIMITED }, &mut rng)?;
+
+    // The fork that confirms a cause may undo the fault, which would give away the repair.
+    if chain.is_incident() && position == 0 {
+        posed.question.reveal = fork::Reveal::default();
+    }
+    Ok(posed)
 }
 
 /// Runs a new `world` up to the moment of the question `item`: through its incident's fault, or else its earlier links.

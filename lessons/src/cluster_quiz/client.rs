@@ -15,7 +15,7 @@ use super::{
 /// The variables that this module defines. All are `none` for a general question.
 pub(super) const VARIABLES: &str = "reader_id reader_name reader_state reader_group reader_group_name reader_position \
     reader_processing_ms reader_is_application reader_activity reader_exception running_members group_busy_ms \
-    reader_isolation reader_reset reader_commit reader_instance reader_user reader_poll_ms \
+    reader_isolation reader_reset reader_commit reader_instance reader_user \
     sender_id sender_name sender_state sender_linger_ms sender_delivery_ms sender_idempotence sender_user access_error";
 
 /// The variables that hold a setting. Only a simulated client's settings are known.
@@ -25,7 +25,6 @@ const READER_SETTINGS: &[(&str, &str)] = &[
     ("reader_commit", "commit"),
     ("reader_instance", "group.instance.id"),
     ("reader_user", "sasl.username"),
-    ("reader_poll_ms", "max.poll.interval.ms"),
 ];
 const SENDER_SETTINGS: &[(&str, &str)] = &[
     ("sender_linger_ms", "linger.ms"),
