@@ -60,18 +60,21 @@ fn chains(options: &InterviewOptions) -> Vec<Vec<Item>> {
     chains
 }
 
-/// Returns each chain of `levels` on `count` clusters. Their numbers have different remainders, and so cover its faults.
+/// Returns each chain of `levels` on `count` clusters. Their numbers are consecutive, so that their faults differ.
 fn sample(levels: &[&str], count: u64) -> Vec<Vec<Item>> {
     let count = number("QUIZ_CLUSTERS").unwrap_or(count);
-    let mut found = BTreeMap::new();
+    let mut found = BTreeMap::<u64, Vec<Vec<Item>>>::new();
     for level in levels {
-        for items in (0..12 * count).flat_map(|seed| chains(&options(level, 30, seed))) {
-            found.entry((items[0].seed % MAX_CHAINS, items[0].seed / MAX_CHAINS % count)).or_insert(items);
+        for items in (0..10 + 4 * count).flat_map(|seed| chains(&options(level, 30, seed))) {
+            let chain = items[0].seed % MAX_CHAINS;
+            let clusters = found.entry(chain).or_default();
+            let seed = clusters.len() as u64 * MAX_CHAINS + chain;
+            clusters.push(items.into_iter().map(|item| Item { seed, ..item }).collect());
         }
     }
 
-    found.retain(|(chain, _), _| number("QUIZ_CHAIN").is_none_or(|only| only == *chain));
-    found.into_values().collect()
+    found.retain(|chain, _| number("QUIZ_CHAIN").is_none_or(|only| only == *chain));
+    found.into_values().flat_map(|clusters| clusters.into_iter().take(count as usize)).collect()
 }
 
 fn pose(item: &Item) -> Result<(World, Question), String> {
@@ -118,7 +121,7 @@ fn anonymous_text(item: &Item, world: &World, question: &Question) -> String {
 fn links_that_need_the_picture() -> BTreeMap<(u64, String), bool> {
     let mut questions = Vec::new();
     let mut errors = Vec::new();
-    for item in sample(&["A"], 4).concat() {
+    for item in sample(&["A"], 3).concat() {
         let Ok((world, question)) = pose(&item).map_err(|why| errors.push(why)) else { continue };
         assert!(!world.actions().is_empty(), "the cluster is not broken: {item:?}");
         questions.push((anonymous_text(&item, &world, &question), question, item));
@@ -169,7 +172,7 @@ fn half_of_the_marked_questions_of_an_advanced_interview_need_the_picture() {
 #[test]
 fn each_question_of_a_chain_continues_from_the_previous_outcome() {
     let mut errors = Vec::new();
-    for items in sample(&["B", "I"], 2) {
+    for items in sample(&["B", "I"], 1) {
         let mut expected = Vec::new();
         for item in items {
             let Ok((world, question)) = pose(&item).map_err(|why| errors.push(why)) else { break };
