@@ -13,7 +13,7 @@ use std::{
 use lab_common::id::TopicPartition;
 use lab_lessons::{
     Lesson, Line,
-    cluster_quiz::{self, Cluster, History, Posed, Preferences, Status, Step},
+    cluster_quiz::{self, Cluster, History, Posed, Preferences, Status, Step, Veto},
     quiz::{Question, Reveal},
     read_line,
 };
@@ -281,6 +281,19 @@ fn check_moment(bank: &Lesson, run: &Run, moment: &Moment, errors: &mut Vec<Stri
         println!("  on {name}: {:?}", Vec::from_iter(live.iter().map(|link| &link.question.name)));
         if live.first().is_none_or(|link| link.problem != moment.problem) {
             errors.push(format!("on {name}, the first question is not about {}", moment.problem));
+        }
+
+        // No fork has confirmed a question that the simulation did not get in the same words.
+        let is_confirmed = |it: &Link| {
+            links
+                .iter()
+                .any(|link| link.question.stem == it.question.stem && link.question.options == it.question.options)
+        };
+        let is_unconfirmed = |kind: &str| live.iter().any(|it| it.question.name == kind && !is_confirmed(it));
+        for finding in cluster_quiz::audit(bank, cluster, &run.world, &preferences, &is_unconfirmed).unwrap() {
+            if let Err(veto @ Veto::Contradicted { .. }) = finding.result {
+                errors.push(format!("on {name}, {}: {veto}", finding.kind));
+            }
         }
     }
     links

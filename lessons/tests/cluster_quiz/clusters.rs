@@ -7,6 +7,7 @@ use lab_runtime::view::ClusterView;
 
 /// The time after a fault in which the controllers and the clients react to it.
 const SETTLE_MS: u32 = 14_000;
+const QUORUM_CUTS: &str = "cut 101 102; try cut 101 103; try cut 102 103";
 
 pub struct Sample {
     pub scenario: String,
@@ -21,8 +22,9 @@ pub struct Sample {
 pub fn generated(seed: u64) -> Sample {
     let mut rng = Rng::with_seed(seed);
     let shares_roles = seed.is_multiple_of(5);
+    let cuts_quorum = seed % 10 == 3;
     let brokers = if shares_roles { 3 } else { rng.choice([1, 2, 3, 3, 3, 4, 5]).unwrap() };
-    let controllers = if shares_roles { 3 } else { rng.choice([1, 3, 3, 5]).unwrap() };
+    let controllers = if shares_roles || cuts_quorum { 3 } else { rng.choice([1, 3, 3, 5]).unwrap() };
     let scenario = scenario(brokers, controllers, &mut rng);
 
     let mut script = String::new();
@@ -40,11 +42,15 @@ pub fn generated(seed: u64) -> Sample {
             7 => format!("cut {broker} {controller}"),
             8 => "kill A".into(),
             9 => "stop A".into(),
-            10 => "cut 101 102; try cut 101 103; try cut 102 103".into(),
+            10 => QUORUM_CUTS.into(),
             _ => format!("kill {controller}"),
         };
         wait_ms = rng.choice([0, 1500, SETTLE_MS, SETTLE_MS, SETTLE_MS]).unwrap();
         script += &format!("try {fault}; wait {wait_ms}ms;");
+    }
+    if cuts_quorum {
+        wait_ms = SETTLE_MS;
+        script += &format!("{QUORUM_CUTS}; wait {wait_ms}ms");
     }
     Sample { scenario, script, seed, is_settled: wait_ms == SETTLE_MS, shares_roles }
 }
