@@ -82,7 +82,7 @@ async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
     page.find("region", "Your two weakest topics").await;
     assert_eq!(page.text(".rd-summary .rd-topic > b").await, "Replication\nKRaft controllers");
     assert!(page.is_fully_visible(".rd-summary .is-primary").await);
-    let report = page.eval(&format!("{STORED}.sitting")).await;
+    let report = page.text(".iv-score, .iv-answers").await;
 
     candidate.follow("Try it again").await;
     candidate.wait_for_place("Review").await;
@@ -104,7 +104,7 @@ async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
         }
     }
     assert_eq!(page.eval(&format!("{link} === null")).await, true);
-    assert_eq!(page.eval(&format!("{STORED}.sitting")).await, report);
+    assert_eq!(page.text(".iv-score, .iv-answers").await, report);
 
     page.press_button("Practise these two topics").await;
     candidate.wait_for_place("Question 1 of 10").await;
