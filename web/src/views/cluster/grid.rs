@@ -169,10 +169,25 @@ impl Cx<'_> {
                 <b><span>{ &name.topic }</span>{ format!("-{}", name.partition) }</b>
                 if !self.is_calm() { <small class="mp-replicas">{ replicas }</small> }
                 if !self.is_quiet(name) || problem(partition).is_some() { <small class="mp-isr">{ isr }</small> }
+                { self.distant_offsets(row) }
                 <button aria-label={open_label(name, problem(partition).filter(|_| !self.props.snapshot.hides_diagnosis()))} onclick={self.on_press(Subject::Partition(name.clone()), Scene::Replication, Some(name))}
                     title={format!("{purpose}. {facts}, leader epoch {}.", model::number_or_unknown(partition.leader_epoch))} />
             </div>
         }
+    }
+
+    /// Names the offsets that a question can depend on, but that may lie before the records of a row.
+    fn distant_offsets(&self, row: &Headline) -> Option<Html> {
+        let log = self
+            .view
+            .replica(NodeId(row.partition.leader), &row.partition.name)
+            .filter(|_| self.props.snapshot.hides_diagnosis())?;
+        Some(html! {
+            <>
+                if log.log_start_offset > 0 { <small class="mp-offset">{ format!("Log start {}", log.log_start_offset) }</small> }
+                if (0..log.high_watermark).contains(&log.last_stable_offset) { <small class="mp-offset">{ format!("Last stable {}", log.last_stable_offset) }</small> }
+            </>
+        })
     }
 
     fn column(&self, node: &NodeView, rows: &[&Headline]) -> Html {
