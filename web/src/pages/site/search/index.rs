@@ -224,11 +224,11 @@ impl<'a> Hit<'a> {
         }
     }
 
-    /// Returns the lesson's problem that has the most words of the query, if it has at least half of them.
+    /// Returns the lesson's problem that has the most words of the query, if it has at least a third of them.
     fn closest_problem(&self) -> Option<&Phrase> {
         let count = |phrase: &&Phrase| count_matches(&self.tokens, &phrase.text);
         let problems = self.item.phrases.iter().filter(|phrase| phrase.source == Source::Problem);
-        problems.max_by_key(count).filter(|phrase| count(phrase) >= self.tokens.len().div_ceil(2).max(2))
+        problems.max_by_key(count).filter(|phrase| count(phrase) >= self.tokens.len().div_ceil(3).max(2))
     }
 }
 
@@ -358,6 +358,11 @@ mod tests {
     fn a_whole_name_ranks_above_its_parts() {
         assert_eq!(addresses("default.replication.factor")[0], "#handbook=settings/default.replication.factor");
         assert_eq!(addresses("num.io.threads")[0], "#handbook=answers/Q133");
+    }
+
+    #[test]
+    fn an_exception_finds_its_page_before_its_code() {
+        assert_eq!(addresses("TopicExistsException")[0], "#handbook=messages/topic-already-exists");
     }
 
     #[test]

@@ -17,7 +17,10 @@ const SATURATION: f32 = 0.6;
 const LENGTH_DISCOUNT: f32 = 0.5;
 /// The weight of the best phrase, relative to that of the whole text, for a sentence and for a name.
 const SENTENCE_PHRASE_WEIGHT: f32 = 1.5;
-const NAME_PHRASE_WEIGHT: f32 = 6.0;
+const NAME_PHRASE_WEIGHT: f32 = 5.0;
+/// The weight of the best source of each word of a name. An item whose title has the name is about it, however long
+/// that title is, so an exception's page precedes its error code.
+const NAME_SOURCE_WEIGHT: f32 = 5.0;
 /// The average frequency that is assumed for a word that no item has.
 const MIN_FREQUENCY: f32 = 0.2;
 
@@ -49,6 +52,8 @@ struct IndexedPhrase {
 struct Occurrences {
     /// For each item, their number, weighted by their sources.
     frequencies: Vec<f32>,
+    /// For each item, the weight of its best one.
+    best: Vec<f32>,
     /// For each phrase, the similarity of its closest word.
     similarities: Vec<f32>,
     /// BM25's inverse document frequency, scaled by how prominent the word is in the items that have it.
@@ -89,6 +94,7 @@ impl Ranking {
     /// of its variants can be compared.
     pub(super) fn rate(&self, query: &[Token], form: Form) -> Vec<Relevance> {
         let phrase_weight = if form == Form::Sentence { SENTENCE_PHRASE_WEIGHT } else { NAME_PHRASE_WEIGHT };
+        let source_weight = if form == Form::Sentence { 0.0 } else { NAME_SOURCE_WEIGHT };
         let occurrences = Vec::from_iter(query.iter().map(|token| self.occurrences(token)));
         let total: f32 = occurrences.iter().map(|word| word.weight).sum();
         let mut items = vec![Relevance::default(); self.length_factors.len()];
@@ -105,9 +111,10 @@ impl Ranking {
         }
 
         for word in &occurrences {
-            for (item, frequency) in items.iter_mut().zip(&word.frequencies) {
+            for ((item, frequency), best) in items.iter_mut().zip(&word.frequencies).zip(&word.best) {
                 if *frequency > 0.0 {
                     item.score += word.weight / total * frequency / (frequency + SATURATION);
+                    item.score += word.weight / total * best * source_weight;
                     item.words += 1;
                 }
             }
@@ -132,6 +139,7 @@ impl Ranking {
 
     fn occurrences(&self, token: &Token) -> Occurrences {
         let mut frequencies = vec![0.0; self.length_factors.len()];
+        let mut best = vec![0.0_f32; frequencies.len()];
         let mut similarities = vec![0.0_f32; self.phrases.len()];
         for (known, places) in &self.vocabulary {
             let similarity = token.similarity(known) as f32 / SAME_STEM as f32;
@@ -142,6 +150,7 @@ impl Ranking {
                 let IndexedPhrase { item, source, .. } = self.phrases[*place];
                 let divisor = if source == Source::Context { self.length_factors[item] } else { 1.0 };
                 frequencies[item] += similarity * source.weight() / divisor;
+                best[item] = best[item].max(similarity * source.weight());
                 similarities[*place] = similarities[*place].max(similarity);
             }
         }
@@ -150,7 +159,7 @@ impl Ranking {
         let rarity = ((frequencies.len() as f32 + 1.0) / (items as f32 + 0.5)).ln();
         // A word such as "huge" is rare without being a subject: an item that has it mentions it once, in passing.
         let average = frequencies.iter().sum::<f32>().max(MIN_FREQUENCY) / items.max(1) as f32;
-        Occurrences { frequencies, similarities, weight: rarity * average.sqrt() }
+        Occurrences { frequencies, best, similarities, weight: rarity * average.sqrt() }
     }
 }
 
