@@ -78,6 +78,8 @@ fn information_that_may_be_out_of_date_is_marked() {
 fn a_replica_that_is_being_added_is_not_under_replicated() {
     let cluster = Cluster::up(&["--brokers=3", "--controllers=1"]);
     create(&cluster, "orders", "1:2");
+    let configs = "cleanup.policy=compact,unclean.leader.election.enable=true";
+    tool(&cluster, &format!("kafka-configs --alter --entity-type topics --entity-name orders --add-config {configs}"));
     run(&cluster, "cut 1 3");
     let plan = r#"{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,3]}]}"#;
     tool(&cluster, &format!("kafka-reassign-partitions --execute --reassignment-json-file {plan}"));
@@ -88,6 +90,10 @@ fn a_replica_that_is_being_added_is_not_under_replicated() {
     let mut printed = BufReader::new(attach.0.stdout.take().unwrap()).lines();
     assert!(printed.any(|line| line.unwrap().starts_with("ready ")));
     let mut pages = [cluster.http_port(), port].map(Page::open);
+    pages[1].until("the topic's configs", |page| {
+        let partition = page.view().headline().pop()?.partition;
+        (partition.allows_unclean_election && page.view().replica(NodeId(1), &partition.name)?.compacts).then_some(())
+    });
     let mut check = |expected: bool| {
         for page in &mut pages {
             page.until("the partition", |page| {
