@@ -33,6 +33,19 @@ impl Reveal {
         }
     }
 
+    /// Removes the console's writes and reads after the last other action, whose narrative they would displace.
+    pub(crate) fn without_final_probes(mut self) -> Self {
+        let is_probe = |action: &Action| matches!(action, Action::Type { line } if line.contains("kafka-console-"));
+        let is_interrupt = |action: &Action| matches!(action, Action::Type { line } if line == INTERRUPT);
+        let last = self.actions.iter().rposition(|(_, action)| !is_probe(action) && !is_interrupt(action));
+        let first = last.and_then(|last| (last..self.actions.len()).find(|index| is_probe(&self.actions[*index].1)));
+
+        for (after_ms, _) in self.actions.split_off(first.unwrap_or(self.actions.len())) {
+            self.then_ms += after_ms;
+        }
+        self
+    }
+
     /// Removes and returns the actions that set up the quiz question, which are those before the script line `mark
     /// premise`. Returns `None` if the script has no such line.
     pub fn take_premise(&mut self) -> Option<Self> {
@@ -217,7 +230,8 @@ pub(crate) fn run_bounded(
         let line = line::read(&text, &[])?;
         if matches!(&line, Line::Act(Action::Type { line }) if is_tool(line)) {
             has_tool = true;
-            interrupt_tool(world, &mut reveal)?;
+            // A consumer needs a moment to leave its group.
+            interrupt_tool(world, &mut reveal, POLL_MS)?;
         }
 
         let is_optional = matches!(line, Line::Try(_));
@@ -241,20 +255,21 @@ pub(crate) fn run_bounded(
 
     observe(world, evidence);
     if has_tool {
-        interrupt_tool(world, &mut reveal)?;
+        // No more time passes, so that the verdict ends on the state that was observed.
+        interrupt_tool(world, &mut reveal, 0)?;
     }
     Ok(reveal)
 }
 
 /// Ends the tool that runs in the console, which would take the next command as its input.
-fn interrupt_tool(world: &mut World, reveal: &mut Reveal) -> Result<(), String> {
-    // A consumer needs a moment to leave its group, and only a second interrupt makes a producer abandon its records.
+fn interrupt_tool(world: &mut World, reveal: &mut Reveal, wait_ms: u64) -> Result<(), String> {
+    // Only a second interrupt makes a producer abandon its records.
     for _ in 0..2 {
         if world.typed().is_some_and(|command| command.runs) {
             let action = Action::Type { line: INTERRUPT.into() };
             world.act(&action)?;
-            world.run_for(POLL_MS);
-            reveal.actions.push((std::mem::replace(&mut reveal.then_ms, POLL_MS), action));
+            world.run_for(wait_ms);
+            reveal.actions.push((std::mem::replace(&mut reveal.then_ms, wait_ms), action));
         }
     }
     Ok(())

@@ -19,6 +19,7 @@ use lab_lessons::{
     quiz::{AnswerOption, Question},
     read_line,
 };
+use lab_runtime::view::Action;
 use lab_sim::{
     goal::Expr,
     sim::{Scenario, World},
@@ -205,6 +206,16 @@ fn a_fork_vetoes_a_wrong_rule() {
         let findings = cluster_quiz::audit(&bank, cluster, &world, &Preferences::default(), &|_| true).unwrap();
         assert!(matches!(findings[0].result, Err(Veto::Contradicted { .. })));
     }
+}
+
+#[test]
+fn a_verdict_ends_on_the_fault_and_the_state_that_it_is_about() {
+    let bank = bank();
+    let world = world("shop", 1, "wait 250ms");
+    let reveal = |kind| pose(&only(&bank, kind), Cluster::Simulated(&world), 1).unwrap().question.reveal;
+
+    assert!(matches!(reveal("write-after-crash").actions.last(), Some((_, Action::Kill { .. }))));
+    assert_eq!(reveal("last-readable").then_ms, 0, "the resumed producers would move the high watermark");
 }
 
 #[test]

@@ -108,7 +108,7 @@ impl<'a> Case<'a> {
                 {
                     return Err(Veto::TooBusy);
                 }
-                question.reveal = self.confirm(&question, world, work)?;
+                question.reveal = self.confirm(&question, world, work)?.without_final_probes();
             }
             Cluster::Real(_) => trial = Trial::new((self.template, self.usage), &question, &self.variables, before),
             Cluster::Attached(_) => {}
