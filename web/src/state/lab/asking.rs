@@ -14,8 +14,8 @@ use lab_lessons::{
 use super::{
     Lab, Mode, State,
     demonstration::Watch,
-    draft::Draft,
-    question::{HistoryPoint, QuestionDelay},
+    draft::{Draft, typed_key},
+    question::{HistoryPoint, QuestionDelay, subject_group},
 };
 use crate::state::{
     backend::{Backend, StandInNote},
@@ -40,6 +40,8 @@ pub struct ActiveQuestion {
     pub instead: Option<StandInNote>,
     /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
+    /// The group that a generated question mentions.
+    pub(crate) group: Option<String>,
     /// What the options stand for, if they can be pressed in the picture.
     pub(crate) target: Option<Target>,
     /// Whether the question was generated from the cluster's state, which the page then must not interpret.
@@ -77,6 +79,7 @@ impl ActiveQuestion {
             cause: None,
             instead: None,
             about: None,
+            group: None,
             is_generated: false,
             of: HistoryPoint::of(backend),
             has_premise: false,
@@ -89,7 +92,8 @@ impl ActiveQuestion {
     pub(super) fn generated(backend: &Backend, posed: Posed, origin: Option<Origin>) -> Self {
         let Posed { question, about, target, lesson, .. } = posed;
         let note = Answer { taught_in: lesson, origin, ..blank_note(cluster_quiz::NAME, &question) };
-        Self { about, target, is_generated: true, ..Self::pose(backend, Ok(question), note) }
+        let group = subject_group(backend, &question.stem);
+        Self { about, group, target, is_generated: true, ..Self::pose(backend, Ok(question), note) }
     }
 
     pub(crate) fn is_open(&self) -> bool {
@@ -127,7 +131,7 @@ impl ActiveQuestion {
     fn edit(&mut self, edit: &dyn Fn(&mut Draft)) {
         let (Ok(question), Phase::Open) = (&self.question, self.phase) else { return };
         edit(&mut self.draft);
-        typed::save(&question.stem, &self.draft.typed);
+        typed::save(&typed_key(question), &self.draft.typed);
     }
 
     /// Makes the answer final, and returns it as text. Returns `None` if it is incomplete, was final already, or leaves
@@ -135,7 +139,7 @@ impl ActiveQuestion {
     fn lock_in(&mut self) -> Option<String> {
         let question = self.question.as_ref().ok().filter(|_| self.is_open())?;
         let given = self.draft.text(question)?;
-        typed::save(&question.stem, "");
+        typed::save(&typed_key(question), "");
         self.grade();
 
         if self.is_hidden_fault() && !self.is_right() && self.miss.is_none() {

@@ -20,7 +20,7 @@ impl Draft {
     /// with the options in their listed order.
     pub(super) fn new(question: &Question) -> Self {
         let chosen = if question.kind == Kind::Order { (0..question.options.len()).collect() } else { Vec::new() };
-        Self { chosen, typed: typed::load(&question.stem), is_submitted: false }
+        Self { chosen, typed: typed::load(&typed_key(question)), is_submitted: false }
     }
 
     /// Returns the learner's input as an answer to a question of the given `kind`, or `None` if the input is
@@ -64,4 +64,10 @@ impl Draft {
             self.chosen.swap(place, other);
         }
     }
+}
+
+/// Returns the key of the text typed for `question`. A reload may ask it about another partition, which changes a number
+/// but not an explanation.
+pub(super) fn typed_key(question: &Question) -> String {
+    if question.kind == Kind::Words { format!("{}/{}", question.concept, question.name) } else { question.stem.clone() }
 }

@@ -235,9 +235,22 @@ impl State {
 /// enlarge it.
 fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     let names = backend.view().headline().into_iter().map(|headline| headline.partition.name);
-    names.into_iter().find(|name| {
-        stem.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c)).any(|word| word == name.to_string())
+    names.into_iter().find(|name| mentions(stem, &name.to_string()))
+}
+
+/// Returns the group that `stem` names, or of which it names a consumer.
+pub(super) fn subject_group(backend: &Backend, stem: &str) -> Option<String> {
+    let view = backend.view();
+    let named = view.groups().into_iter().map(|group| group.id).find(|id| mentions(stem, id));
+    let stem = stem.to_lowercase().replace("consumer ", "consumer_");
+    named.or_else(|| {
+        let consumer = view.consumers().find(|it| mentions(&stem, &format!("consumer_{}", it.name.to_lowercase())));
+        consumer?.group_id.clone()
     })
+}
+
+fn mentions(stem: &str, name: &str) -> bool {
+    stem.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c)).any(|word| word == name)
 }
 
 /// Performs the actions of `reveal`, each after its delay, and waits until its end. Returns the error of the first

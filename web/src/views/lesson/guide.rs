@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use super::GuideProps;
 use crate::{
-    base::{icon::Icon, pace},
+    base::{hooks::use_is_phone, icon::Icon, pace},
     state::{
         context::{use_choose, use_lab},
         ui::{Dialog, UiAction},
@@ -16,6 +16,15 @@ pub(super) fn Overview(_: &GuideProps) -> Html {
     let lab = use_lab();
     let shared_at = lab.workspace().shared_at;
     let round = lab.workspace().round.clone();
+    let choose = use_choose();
+    let is_phone = use_is_phone();
+    let break_something = move |_| {
+        // On a phone, the drawer covers the map in which the fault is to be found.
+        if is_phone {
+            choose.dispatch(UiAction::Inspect(false));
+        }
+        lab.break_something();
+    };
     html! {
         <>
             if let Some(round) = &round {
@@ -33,7 +42,7 @@ pub(super) fn Overview(_: &GuideProps) -> Html {
             }
             if round.is_none() {
                 <EditingTips />
-                <button class="btn low" onclick={move |_| lab.break_something()}>{ "Break something for me" }</button>
+                <button class="btn low" onclick={break_something}>{ "Break something for me" }</button>
             }
         </>
     }

@@ -223,8 +223,12 @@ fn use_subject(active: &ActiveQuestion) {
         }
     });
 
-    // The map shares the window with a generated question, so the partition or else the quorum may be out of view.
-    let part = active.about.as_ref().map_or("data-node".into(), |it| format!("data-part^='replica:{it}@'"));
+    // The map shares the window with a generated question, so its subject may be out of view.
+    let part = match (&active.group, &active.about) {
+        (Some(group), _) if active.target.is_none() => format!("data-part='group:{group}'"),
+        (_, Some(partition)) => format!("data-part^='replica:{partition}@'"),
+        _ => "data-node".into(),
+    };
     use_effect_with((part, active.is_generated, active.phase), |(part, is_generated, _)| {
         let selector = format!("#cluster [{part}]");
         let scroll = move || gloo::utils::document().query_selector(&selector).iter().flatten().for_each(reveal);
