@@ -329,6 +329,24 @@ fn each_fault_is_asked_about_first_and_each_problem_has_a_chain() {
 }
 
 #[test]
+fn a_risk_that_no_diagnosis_names_comes_before_the_review() {
+    let bank = bank();
+    let open = "topic t partitions=1,producer P1 transactional.id=x transaction=30000,traffic t every=500,opens=12000";
+    for (scenario, kind) in [("compaction", "compaction"), ("shop,rf=2", "write-after-crash"), (open, "stable-offset")]
+    {
+        let run = Run::new(scenario);
+        let mut preferences = run.preferences(&bank);
+        preferences.due.remove(&bank.quiz(kind).unwrap().concept);
+
+        let view = run.world.view();
+        let first = |cluster| cluster_quiz::next_question(&bank, cluster, &preferences, &mut History::default());
+        assert_eq!(first(Cluster::Simulated(&run.world)).unwrap().question.name, kind);
+        // The view of an attached cluster has no keys to ask about.
+        assert!(kind == "compaction" || first(Cluster::Attached(&view)).unwrap().question.name == kind, "{kind}");
+    }
+}
+
+#[test]
 fn a_quiz_ends_instead_of_repeating_itself_and_each_question_can_be_reopened() {
     let bank = bank();
     let mut run = Run::new("shop");
