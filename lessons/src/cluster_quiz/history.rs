@@ -58,6 +58,11 @@ impl Situation {
 }
 
 impl History {
+    /// Begins a quiz after one that has killed `node`, and could not start it again.
+    pub fn after_killing(node: NodeId) -> Self {
+        Self { victims: vec![(node, false)], ..Self::default() }
+    }
+
     /// Returns the step of the latest question, or `None` if it was a general one.
     pub fn step(&self) -> Option<Step> {
         Some(self.entries.last()?.place?.step)

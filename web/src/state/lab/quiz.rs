@@ -22,12 +22,17 @@ use super::{
     mystery::Mystery,
     question::HistoryPoint,
 };
-use crate::state::{
-    backend::{Ability, Backend},
-    memory::{Answer, Origin},
-    settings::less_motion,
+use crate::{
+    base::storage::Storage,
+    state::{
+        backend::{Ability, Backend},
+        memory::{Answer, Origin},
+        settings::less_motion,
+    },
 };
 
+/// The key of the real node that a quiz has killed, while that is down.
+const KILLED_KEY: &str = "kafka-lab.quiz-killed";
 const CHANGED: &str = "The cluster has changed since this question.";
 
 #[derive(Default)]
@@ -140,7 +145,7 @@ impl Quiz {
     fn score(&self) -> (usize, usize) {
         let (right, all) = self.score;
         match self.stage.question().filter(|active| active.is_judged()) {
-            Some(active) => (right + usize::from(active.is_right()), all + 1),
+            Some(active) => (right + usize::from(active.is_right() && active.miss.is_none()), all + 1),
             None => self.score,
         }
     }
@@ -223,10 +228,23 @@ fn origin(backend: &Backend, seed: u64) -> Option<Origin> {
 }
 
 impl State {
+    /// Resumes a quiz that a reload or another page has cut short, at its offer to start the real node that it killed.
+    fn resume_broken_quiz(&mut self) {
+        let Some(node) = Storage::Session.get(KILLED_KEY).and_then(|id| id.parse().ok()) else { return };
+        let history = History::after_killing(NodeId(node));
+        self.mode = Mode::Quiz(Box::new(Quiz { stage: QuizStage::Leaving, history, ..Quiz::default() }));
+    }
+
     /// Notes what has happened to the question's cluster, whose present state is `view`. Returns the view to draw.
     pub(super) fn follow_quiz(&mut self, view: ClusterView) -> ClusterView {
         let Some(quiz) = self.mode.quiz_mut() else { return view };
-        if quiz.stage == QuizStage::Leaving && quiz.broken(&self.backend).is_none() {
+        let broken = quiz.broken(&self.backend);
+        match broken {
+            Some(node) => Storage::Session.set(KILLED_KEY, node.to_string()),
+            None if self.backend.world().is_none() => Storage::Session.remove(KILLED_KEY),
+            None => {}
+        }
+        if quiz.stage == QuizStage::Leaving && broken.is_none() {
             self.mode = Mode::Own;
             return view;
         }

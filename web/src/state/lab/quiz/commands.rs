@@ -3,9 +3,9 @@
 use std::cell::Cell;
 
 use gloo::timers::callback::Timeout;
-use lab_lessons::cluster_quiz::{self, Preferences};
+use lab_lessons::cluster_quiz::{self, History, Preferences};
 
-use super::{Mode, Mystery, QuizStage, State};
+use super::{Mystery, QuizStage, State};
 use crate::{
     base::luck,
     state::{
@@ -102,10 +102,12 @@ impl Lab {
         }
     }
 
-    /// Poses that question, once the cluster has been replayed or has connected.
+    /// Poses that question or resumes a quiz, once the cluster has been replayed or has connected.
     pub(crate) fn quiz_me_if_wanted(&self) {
         if IS_WANTED.take() {
             self.quiz_me();
+        } else if self.is_live() && self.read(|state| state.mode.quiz().is_none()) {
+            self.change(State::resume_broken_quiz);
         }
     }
 
@@ -137,9 +139,10 @@ impl Lab {
         self.change(|state| {
             let has_warned = state.mode.quiz().is_some_and(|quiz| quiz.stage == QuizStage::Leaving);
             state.clear_question();
-            match state.mode.quiz_mut() {
-                Some(quiz) if !has_warned => quiz.stage = QuizStage::Leaving,
-                _ => state.mode = Mode::Own,
+            let Some(quiz) = state.mode.quiz_mut() else { return };
+            quiz.stage = QuizStage::Leaving;
+            if has_warned {
+                quiz.history = History::default();
             }
         });
     }
