@@ -146,6 +146,8 @@ impl ActiveQuestion {
             // The review counts the first try, as for any other question.
             self.miss = self.choice().cloned();
             self.record();
+            // Otherwise a double click would spend the second try on the same answer.
+            self.draft.chosen.clear();
             return None;
         }
         self.phase = Phase::Locked;

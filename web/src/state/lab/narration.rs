@@ -89,7 +89,9 @@ impl Lab {
             }
         }
 
-        let is_staged = |step: &Step| snapshot.quiz.as_ref().is_some_and(|quiz| quiz.staged.contains(&step.at));
+        let is_staged = |step: &Step| {
+            snapshot.interview.is_some() || snapshot.quiz.as_ref().is_some_and(|quiz| quiz.staged.contains(&step.at))
+        };
         for opening in narratives.iter_mut().map(|it| &mut it.steps[0]).filter(|it| is_staged(it)) {
             opening.text = opening.text.replacen("You ", "The lab ", 1);
         }

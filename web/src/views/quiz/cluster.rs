@@ -32,7 +32,8 @@ pub(crate) fn ClusterQuestion(ClusterQuestionProps { snapshot, quiz }: &ClusterQ
     let active = quiz.stage.question();
     let phase = active.map(|active| active.phase);
     let is_leaving = quiz.stage == QuizStage::Leaving;
-    use_effect_with((std::mem::discriminant(&quiz.stage), quiz.number, phase, panel.clone()), move |(.., panel)| {
+    let place = (std::mem::discriminant(&quiz.stage), quiz.number, phase, active.map(|active| active.miss.is_some()));
+    use_effect_with((place, panel.clone()), move |(.., panel)| {
         // Each stage replaces the controls. But a learner who has acted on the map stays there.
         let is_lost = crate::base::focus::is_unclaimed();
         let first = panel.cast::<Element>().and_then(|it| it.query_selector("input, select, .is-primary").ok()?);

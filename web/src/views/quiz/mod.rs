@@ -151,7 +151,10 @@ fn fields(answer: AnswerProps) -> Html {
 
     let role = (*layout == Layout::Strip && !active.is_hidden_fault()).then_some("radiogroup");
     let controls = match question.kind {
-        _ if active.is_hidden_fault() => html! { <mystery::Guess ..answer /> },
+        _ if active.is_hidden_fault() => {
+            let key = u8::from(active.miss.is_some());
+            html! { <mystery::Guess {key} ..answer /> }
+        }
         Kind::One | Kind::Many | Kind::Stage => html! { <choices::Choices ..answer /> },
         Kind::Number => html! { <number::Number ..answer /> },
         Kind::Order => html! { <order::Order ..answer /> },

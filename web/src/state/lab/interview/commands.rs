@@ -1,7 +1,10 @@
 //! The commands of the interview page.
 
 use super::Interview;
-use crate::state::lab::{Lab, Mode, State};
+use crate::state::{
+    lab::{Lab, Mode, State},
+    typed,
+};
 
 impl Lab {
     /// Runs the lesson step beside a follow-up again.
@@ -54,6 +57,7 @@ impl Lab {
     }
 
     pub(crate) fn next_question(&self, wants_follow_up: bool) {
+        typed::discard();
         self.change(|state| {
             let Some(interview) = state.mode.interview_mut() else { return };
             interview.advance(state.course.as_ref(), wants_follow_up);
@@ -62,6 +66,7 @@ impl Lab {
     }
 
     pub(crate) fn end_interview(&self) {
+        typed::discard();
         self.change(|state| {
             let Some(interview) = state.mode.interview_mut() else { return };
             interview.end();
