@@ -187,6 +187,18 @@ fn bank() -> Lesson {
     cluster_quiz::read_bank(&path("cluster-quiz")).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
+/// Returns the kinds in the chains of all diagnoses, without the general ones, which `cluster_quiz/states.toml` covers.
+fn kinds_of_chains() -> Vec<String> {
+    let [lesson, ..] = lab_catalog::files::read_parts(&path("cluster-quiz")).unwrap();
+    let general = fs::read_to_string(path("cluster-quiz/quiz.toml")).unwrap();
+    let table: toml::Table = toml::from_str(&lesson).unwrap();
+
+    let chains = table["diagnosis"].as_array().unwrap().iter();
+    let steps = chains.flat_map(|chain| ["why", "follows", "repair", "price"].map(|step| chain.get(step))).flatten();
+    let kinds = steps.flat_map(|step| step.as_array().unwrap()).map(|kind| kind.as_str().unwrap().to_owned());
+    kinds.filter(|kind| !general.contains(&format!("\nname = \"{kind}\""))).collect()
+}
+
 fn faults() -> Vec<Fault> {
     let mut faults = Vec::new();
     for file in lab_catalog::files::list(&path("tests/diagnosed_quiz")).unwrap() {
@@ -303,6 +315,7 @@ fn check_moment(bank: &Lesson, run: &Run, moment: &Moment, errors: &mut Vec<Stri
 fn each_fault_is_asked_about_first_and_each_problem_has_a_chain() {
     let bank = bank();
     let filter = env::var("FAULT").unwrap_or_default();
+    let mut unconfirmed = kinds_of_chains();
     let mut without_chain = problems_with_chains();
     let mut failures = Vec::new();
 
@@ -318,6 +331,7 @@ fn each_fault_is_asked_about_first_and_each_problem_has_a_chain() {
             let links = check_moment(&bank, &run, moment, &mut errors);
             failures.extend(errors.iter().map(|error| format!("! {label}: {error}")));
 
+            unconfirmed.retain(|kind| links.iter().all(|link| link.question.name != *kind));
             let has = |problem: &String, step| links.iter().any(|link| link.problem == *problem && link.step == step);
             without_chain.retain(|it| !(has(it, Step::Why) && has(it, Step::Follows) && has(it, Step::Repair)));
         }
@@ -325,6 +339,7 @@ fn each_fault_is_asked_about_first_and_each_problem_has_a_chain() {
 
     println!("problems without a whole chain: {without_chain:?}");
     assert!(failures.is_empty(), "\n{}", failures.join("\n"));
+    assert!(unconfirmed.is_empty() || !filter.is_empty(), "no fork has confirmed {unconfirmed:?}");
     assert!(without_chain.is_empty() || !filter.is_empty());
 }
 
