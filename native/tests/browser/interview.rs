@@ -247,6 +247,7 @@ async fn the_clock_can_be_paused_and_skipped_questions_are_listed_on_a_phone() {
     }
     page.find("region", "Questions to revise").await;
     assert_eq!(page.eval("document.querySelectorAll('details[open] .iv-model').length").await, 3);
+    assert_eq!(page.text(".iv-review > ul > li > a").await.lines().count(), 3);
     candidate.page.close().await;
 }
 

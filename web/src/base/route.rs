@@ -11,7 +11,7 @@
 //! - `#report`: The report of `chaos` that you have opened.
 //! - `#interview`, `#question=LESSON/NAME`: Interview practice, or one question.
 //! - `#question=LESSON`: The questions that test you out of a lesson.
-//! - `#review=CONCEPT`, `#review=N`: Your latest question about a concept, or result N of your last interview, again.
+//! - `#review=LESSON/NAME`, `#review=N`: A question that you answered, or result N of your last interview, again.
 //! - `#design`, `#design=NAME`: The system-design exercises, or one of them: `payments`, `activity-tracking` or
 //!   `notifications`.
 //! - `#handbook`, `#handbook=MODULE`: The handbook, or a module such as `consumer-groups`. Append `/NAME` for one
@@ -105,22 +105,22 @@ impl Document {
 pub(crate) enum Review {
     /// The result with this index in the stored interview.
     Result(usize),
-    /// The latest question about each concept. Only open questions are asked several at a time.
-    Concepts(Vec<String>),
+    /// The keys of stored answers. Only open questions are asked several at a time.
+    Questions(Vec<String>),
 }
 
 impl Review {
     pub(crate) fn of(place: &str) -> Self {
         match place.parse::<usize>() {
             Ok(number @ 1..) => Self::Result(number - 1),
-            _ => Self::Concepts(place.split(',').map(decode).collect()),
+            _ => Self::Questions(place.split(',').map(decode).collect()),
         }
     }
 
     pub(crate) fn address(&self) -> String {
         match self {
             Self::Result(index) => format!("#review={}", index + 1),
-            Self::Concepts(all) => format!("#review={}", Vec::from_iter(all.iter().map(|it| encode(it))).join(",")),
+            Self::Questions(all) => format!("#review={}", Vec::from_iter(all.iter().map(|it| encode(it))).join(",")),
         }
     }
 }

@@ -77,6 +77,10 @@ async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
         serde_json::from_str(include_str!("../../../../web/testdata/0.6.0-storage.json")).expect("JSON");
     stored["sitting"]["at"] = 3.into();
     stored["answers"].as_array_mut().expect("answers").push(missed("cluster", "quorum-margin", "majority"));
+    // A right answer to another question about the same concept leaves that one due.
+    let mut other = missed("cluster", "quorum-restore", "majority");
+    other["right"] = true.into();
+    stored["answers"].as_array_mut().expect("answers").push(other);
     open_with(page, &server, &stored).await;
 
     page.find("region", "Your two weakest topics").await;
@@ -90,7 +94,7 @@ async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
     page.press_button("Back to your review").await;
 
     // The bank no longer has this kind. Its substitute stays due until the right option is chosen.
-    let link = "document.querySelector('[href=\"#review=majority\"]')";
+    let link = "document.querySelector('[href=\"#review=cluster%2Fquorum-margin\"]')";
     page.find("region", "Review next").await;
     for option in 0.. {
         page.eval(&format!("{link}.click()")).await;
@@ -131,10 +135,12 @@ async fn a_missed_prediction_and_a_missed_hidden_fault_are_cleared_by_right_answ
     page.press_button("Lock in").await;
     let question = missed().await;
     assert_eq!(page.eval(ANSWERED_TOPICS).await, json!([]));
+    let places = page.eval(&format!("{STORED}.places")).await;
     candidate.follow(&question).await;
     page.choose("radio", "Staying behind for too long").await;
     page.press_button("Lock in").await;
     assert_eq!(missed().await, "");
+    assert_eq!(page.eval(&format!("{STORED}.places")).await, places);
 
     let guess = async |index: usize| {
         let select = format!(
@@ -159,6 +165,10 @@ async fn a_missed_prediction_and_a_missed_hidden_fault_are_cleared_by_right_answ
     guess(1).await;
     page.find("link", "Back to your review").await;
     assert_eq!(missed().await, "");
-    assert_eq!(page.eval(ANSWERED_TOPICS).await, json!(["Replication: Weak: too few marked. Marked: 1/1"]));
+    assert_eq!(
+        page.eval(ANSWERED_TOPICS).await,
+        json!(["Replication: Weak. Marked: 0/1"]),
+        "a retry within a day does not count"
+    );
     candidate.page.close().await;
 }

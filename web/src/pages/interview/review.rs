@@ -1,5 +1,6 @@
 //! What is due for review: the key points that the learner did not tick, and questions of every kind.
 
+use lab_common::sorted::SortedSet;
 use lab_lessons::{
     answers::{self, EvidenceKind, KeyPoint},
     entry, is_loaded,
@@ -18,14 +19,22 @@ const MAX_QUESTIONS: usize = 8;
 /// The number of missed questions that are listed before "more".
 const SHOWN_QUESTIONS: usize = 5;
 
-/// Returns the latest answer to each concept that is due, in the order in which a candidate of `level` should review.
+/// Returns the latest answer to each question that is due, in the order in which a candidate of `level` should review.
 pub(super) fn due<'a>(memory: &'a Memory, readiness: &Readiness, level: &str) -> Vec<&'a Answer> {
     let mut due = Vec::new();
-    for (concept, urgency) in memory.due(js_sys::Date::now()) {
+    let concepts = memory.due(js_sys::Date::now());
+    let mut questions = SortedSet::new();
+    for answer in memory.answers.iter().rev() {
+        let is_latest = questions.insert(answer.key());
+        // A right answer to another question about the same concept does not correct a mistake.
+        let is_due =
+            !answer.right || concepts.contains_key(&answer.concept) && memory.latest(&answer.concept) == Some(answer);
         // A teacher's lesson can be opened only while it is being served.
-        let answer = memory.latest(&concept).filter(|it| it.teaching_lesson().is_some() || is_loaded(&it.lesson));
-        due.extend(answer.map(|answer| ((readiness.priority(answer, level), u32::MAX - urgency), answer)));
+        if is_latest && is_due && (answer.teaching_lesson().is_some() || is_loaded(&answer.lesson)) {
+            due.push(((readiness.priority(answer, level), !answer.sure), answer));
+        }
     }
+
     due.order_by_key(|(rank, _)| *rank);
     due.into_iter().map(|(_, answer)| answer).collect()
 }
@@ -55,7 +64,7 @@ pub(super) fn missed_points(due: &[&Answer]) -> Html {
         <section class="ui-card rd-card iv-due" aria-label="Key points to review">
             <header class="rd-heading">
                 <h2>{ "Key points to review" }</h2>
-                <a class="ui-button" href={Review::Concepts(ids).address()}>{ "Answer these questions again" }</a>
+                <a class="ui-button" href={Review::Questions(ids).address()}>{ "Answer these questions again" }</a>
             </header>
             <p class="iv-note">{ format!("You left {count} unticked. Each stays here until a later answer covers it.") }</p>
             <div class="rd-points" role="group" aria-label="Key points" tabindex="0">{ for rows }</div>
@@ -100,7 +109,7 @@ fn question(answer: &Answer) -> Html {
     });
     html! {
         <li>
-            <a href={Review::Concepts(vec![answer.concept.clone()]).address()}>{ filled(&text) }</a>
+            <a href={Review::Questions(vec![answer.key()]).address()}>{ filled(&text) }</a>
             <small>{ answer.topic() }if answer.scoring == Scoring::Untaught { { " · not counted" } }{ lesson }</small>
         </li>
     }

@@ -52,6 +52,7 @@ pub(super) fn totals(readiness: &Readiness) -> Html {
 
 pub(super) fn rule() -> Html {
     let text = "Lessons, Quiz me and interviews all count, at any level. Each question counts once, with your latest answer. \
+        A mistake that you correct within a day still counts. \
         A self-assessed answer is right if it has every key point, but cannot make a topic solid. A prediction before its \
         idea is taught does not count. None of this predicts the result of a real interview.";
     html! { <p class="iv-note rd-rule">{ text }</p> }

@@ -46,6 +46,8 @@ pub struct Course {
     /// The lesson progress that was last saved to storage. `None` if progress must not be saved, because the lesson was
     /// loaded only to ask an interview question.
     remembered: Option<LessonProgress>,
+    /// Whether the lesson was opened to review a prediction.
+    is_review: bool,
     /// How many actions on the cluster the learner needed to pass the lesson, that is, to meet all its goals. `None`
     /// until the lesson is passed.
     passed_with: Option<usize>,
@@ -154,6 +156,12 @@ impl Course {
         Ok((course, backend))
     }
 
+    /// Like [`Self::of_directed`], but the saved position stays until the learner moves to another step.
+    pub(super) fn reviewing(lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
+        let (course, backend) = Self::of_directed(lesson, left)?;
+        Ok((Self { remembered: None, is_review: true, ..course }, backend))
+    }
+
     /// Continues with another run of the lesson, which began with the view `begin` and has reached `progress`. The
     /// learner's step and answers stay.
     pub(super) fn replace_run(&mut self, begin: &ClusterView, progress: &Progress) {
@@ -177,6 +185,7 @@ impl Course {
             back_to: None,
             aside: None,
             count: 0,
+            is_review: false,
             remembered: None,
             passed_with: None,
             left: SavedPosition::default(),
@@ -275,6 +284,9 @@ impl Course {
         self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
         if self.stepper.open(self.progress.step, backend.now()) {
             self.moves.reset_review();
+        }
+        if self.is_review {
+            self.save_progress();
         }
         self.direct(backend, None)?;
         self.predict(backend);

@@ -38,6 +38,8 @@ pub struct Interview {
     offered: Option<Item>,
     /// The title of a review, which returns to the stored interview when it ends.
     review: Option<&'static str>,
+    /// The earlier answer to the marked question that is being reviewed.
+    reviewed: Option<Answer>,
 }
 
 /// The state that the interview page renders.
@@ -168,7 +170,7 @@ impl Interview {
 
     /// Replaces the current question of a chain, which an earlier release may have stored, with one that can be posed.
     fn open_replacement(&mut self) -> Option<(Backend, Course)> {
-        // A review selects its own substitute, which must keep the concept that is due.
+        // A review selects its own substitute, and says so.
         if self.review.is_some() {
             return None;
         }
@@ -230,6 +232,12 @@ impl Interview {
             let computed = || computed_outcome(&self.attempt, course?);
             if let Some(outcome) = self.model_answer().map(|it| open_outcome(it, false)).or_else(computed) {
                 self.attempt.record(Outcome { is_skipped: true, ..outcome });
+                if let Some(question) = self.attempt.question_of(self.attempt.outcomes.len() - 1)
+                    && self.is_kept
+                    && !question.is_open()
+                {
+                    Memory::answered(Answer { at_ms: js_sys::Date::now(), ..question });
+                }
             }
         }
         self.schedule_review();
@@ -239,6 +247,11 @@ impl Interview {
     /// Ends the interview early and goes to its result page. The remaining questions are not counted.
     pub fn end(&mut self) {
         self.schedule_review();
+        if self.attempt.holds_model_answer() {
+            // The report keeps the learner's text. They could not tick its points, so it does not count for its topic.
+            self.advance(None, false);
+        }
+
         self.attempt.at = self.attempt.rounds.len();
         self.attempt.advance(false);
     }
@@ -334,7 +347,7 @@ impl Interview {
         let item = self.attempt.item()?.clone();
         let outcome = computed_outcome(&self.attempt, course)?;
         let sure = self.sure.unwrap_or_default();
-        let answer = Answer {
+        let mut answer = Answer {
             concept: item.concept.clone(),
             level: item.level.clone(),
             follow: item.says.is_some(),
@@ -343,6 +356,10 @@ impl Interview {
             origin: Some(Origin::Item(item)),
             ..course.active.as_ref()?.note.clone()?
         };
+
+        if let Some(Answer { lesson, quiz, concept, follow, taught_in, .. }) = self.reviewed.clone() {
+            answer = Answer { lesson, quiz, concept, follow, taught_in, ..answer };
+        }
 
         self.attempt.answers.push(answer.clone());
         self.attempt.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });

@@ -25,7 +25,7 @@ pub struct Answer {
     pub concept: String,
     pub level: String,
     /// Whether this answer was to a follow-up question in a practice interview. A follow-up repeats the previous
-    /// question with one cluster setting changed.
+    /// question with one cluster setting changed. For a chain's question, it only means that there was a lead-in.
     pub follow: bool,
     pub right: bool,
     pub sure: bool,
@@ -113,8 +113,26 @@ impl Answer {
         }
     }
 
+    /// Returns the name by which a review asks this question again.
+    pub(crate) fn key(&self) -> String {
+        match self.identity() {
+            (quiz, None, _) => quiz.into(),
+            (quiz, Some(lesson), false) => format!("{lesson}/{quiz}"),
+            (quiz, Some(lesson), true) => format!("{lesson}/{quiz}/follow-up"),
+        }
+    }
+
     pub(super) fn has_same_question(&self, other: &Self) -> bool {
-        self.quiz == other.quiz && self.lesson == other.lesson
+        self.identity() == other.identity()
+    }
+
+    /// Returns the question's name, its lesson unless it is open, and whether it is a follow-up.
+    fn identity(&self) -> (&str, Option<&str>, bool) {
+        (
+            &self.quiz,
+            (!self.is_open()).then_some(self.lesson.as_str()),
+            self.follow && self.lesson != cluster_quiz::NAME,
+        )
     }
 
     fn origin_bytes(&self) -> usize {
@@ -155,10 +173,10 @@ impl Memory {
         }
         self.keep_latest_answers(MAX_STORED_ANSWERS);
 
-        let mut concepts = SortedSet::new();
+        let mut questions = SortedSet::new();
         let mut space = MAX_ORIGIN_BYTES;
         for answer in self.answers.iter_mut().rev() {
-            let is_latest = concepts.insert(answer.concept.clone());
+            let is_latest = questions.insert(answer.key());
             if answer.right || !is_latest {
                 answer.stem.clear();
                 answer.origin = None;

@@ -6,7 +6,7 @@ use lab_lessons::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Answer, Origin};
+use super::{Answer, Origin, Scoring};
 
 /// The stored state of one practice interview: its questions, results and clock. It is kept after the last question, so
 /// that its result page can be opened again.
@@ -138,8 +138,13 @@ impl InterviewAttempt {
     /// Returns the question of the outcome at `index`, in the form in which the review reopens it.
     pub(crate) fn question_of(&self, index: usize) -> Option<Answer> {
         let outcome = self.outcomes.get(index)?;
-        let mut question =
-            Answer { lesson: outcome.lesson.clone(), taught_in: outcome.lesson.clone(), ..Answer::default() };
+        let mut question = Answer {
+            lesson: outcome.lesson.clone(),
+            taught_in: outcome.lesson.clone(),
+            stem: outcome.question.clone(),
+            scoring: if self.is_self_assessed(outcome) { Scoring::SelfAssessed } else { Scoring::Marked },
+            ..Answer::default()
+        };
         match self.rounds.get(outcome.round)? {
             Turn::Open { .. } if outcome.is_about_cluster => {
                 // Only `answers` names this question. It has an entry for each computed question that was not skipped.
@@ -156,8 +161,15 @@ impl InterviewAttempt {
             Turn::Computed(round) => {
                 let item = round.second.as_ref().filter(|_| outcome.is_follow_up).unwrap_or(&round.first);
                 let Item { lesson, quiz, concept, level, .. } = item.clone();
-                question =
-                    Answer { lesson, quiz, concept, level, origin: Some(Origin::Item(item.clone())), ..question };
+                question = Answer {
+                    lesson,
+                    quiz,
+                    concept,
+                    level,
+                    follow: item.says.is_some(),
+                    origin: Some(Origin::Item(item.clone())),
+                    ..question
+                };
             }
         }
         Some(question)

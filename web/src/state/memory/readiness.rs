@@ -1,7 +1,8 @@
 //! What the stored answers show about each topic, and the order in which to review.
 //!
 //! A topic is solid if [`SOLID`] of its [`RECENT`] latest marked questions were answered correctly. A question counts once,
-//! with its latest answer, so repeating one question is not enough, and old mistakes drop out with practice.
+//! with its latest answer, so repeating one question is not enough, and old mistakes drop out with practice. Correcting a
+//! mistake within a day does not count, because its verdict showed the answer.
 
 use lab_lessons::interview::{LEVELS, modules};
 use lab_picture::Order;
@@ -10,6 +11,7 @@ use super::{Answer, Memory, Scoring};
 
 pub(crate) const RECENT: usize = 5;
 pub(crate) const SOLID: usize = 4;
+const DAY_MS: f64 = 86_400_000.0;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
@@ -38,12 +40,22 @@ pub(crate) struct Readiness {
     pub topics: Vec<Topic>,
 }
 
+impl Answer {
+    /// Whether this is a marked mistake whose correction at `at_ms` would not count.
+    pub(crate) fn is_fresh_mistake(&self, at_ms: f64) -> bool {
+        !self.right && self.scoring == Scoring::Marked && at_ms - self.at_ms < DAY_MS
+    }
+}
+
 impl Tally {
     /// Counts those of `answers` that have this `scoring`. The latest come first.
     fn of(answers: &[&Answer], scoring: Scoring) -> Self {
         let mut counted: Vec<&Answer> = Vec::new();
-        for answer in answers.iter().filter(|answer| answer.scoring == scoring) {
-            if counted.len() < RECENT && !counted.iter().any(|later| later.has_same_question(answer)) {
+        for (index, answer) in answers.iter().enumerate().filter(|(_, answer)| answer.scoring == scoring) {
+            let gave_away =
+                |earlier: &&Answer| earlier.is_fresh_mistake(answer.at_ms) && earlier.has_same_question(answer);
+            let is_retry = || answer.right && answers[index..].iter().any(gave_away);
+            if counted.len() < RECENT && !counted.iter().any(|later| later.has_same_question(answer)) && !is_retry() {
                 counted.push(answer);
             }
         }
@@ -141,8 +153,20 @@ mod tests {
         assert_eq!(standing(many(true, Scoring::SelfAssessed).collect()), Standing::Weak);
         assert_eq!(standing(many(false, Scoring::Untaught).collect()), Standing::NotAsked);
 
-        let practised = |count| many(false, Scoring::Marked).chain(many(true, Scoring::Marked).take(count)).collect();
-        assert_eq!([3, 4].map(|count| standing(practised(count))), [Standing::Weak, Standing::Solid]);
+        let retried = |count, at_ms| {
+            let retries = many(true, Scoring::Marked).take(count).map(|answer| Answer { at_ms, ..answer });
+            standing(many(false, Scoring::Marked).chain(retries).collect())
+        };
+        assert_eq!(
+            [retried(4, 1.0), retried(3, DAY_MS), retried(4, DAY_MS)],
+            [Standing::Weak, Standing::Weak, Standing::Solid]
+        );
+    }
+
+    #[test]
+    fn a_follow_up_is_a_question_of_its_own() {
+        let answers = [answer("keys", 0, false), Answer { follow: true, ..answer("keys", 0, true) }];
+        assert_eq!(readiness(answers).topics[0].marked, Tally { right: 1, of: 2 });
     }
 
     #[test]

@@ -48,7 +48,9 @@ impl Memory {
     pub(crate) fn reviewed(&self, review: &Review) -> Vec<Answer> {
         match review {
             Review::Result(index) => Vec::from_iter(self.attempt.as_ref().and_then(|it| it.question_of(*index))),
-            Review::Concepts(concepts) => concepts.iter().filter_map(|concept| self.latest(concept).cloned()).collect(),
+            Review::Questions(keys) => {
+                keys.iter().filter_map(|key| self.answers.iter().rfind(|it| it.key() == *key).cloned()).collect()
+            }
         }
     }
 

@@ -1,7 +1,7 @@
 //! Asks an earlier question again, on its cluster. The stored interview and the learner's Sandbox stay as they are.
 //!
 //! If the cluster was live or is no longer stored, or the question no longer exists, a related question takes its place.
-//! Its answer is stored under the original concept, so that every review can be completed.
+//! Its answer is stored under the original question, so that every review can be completed.
 
 use lab_lessons::{
     Kind, Lesson, answers, cluster_quiz,
@@ -15,8 +15,8 @@ use crate::{
     base::{luck, route::Review},
     state::{
         backend::{Backend, Session, Sim},
-        lab::{Lab, open::SEED},
-        memory::{Answer, HIDDEN_FAULT, InterviewAttempt, Memory, Origin, level_gap},
+        lab::{Lab, course::Course, open::SEED},
+        memory::{Answer, HIDDEN_FAULT, InterviewAttempt, Memory, Origin, SavedPosition, level_gap},
     },
 };
 
@@ -31,12 +31,12 @@ impl Lab {
         let open = reviewed.iter().filter(|answer| answers::get(&answer.quiz).is_some());
         let open = Vec::from_iter(open.map(|answer| Turn::Open { open: answer.quiz.clone() }));
         if !open.is_empty() {
-            lab.start_review(open, SAME);
+            lab.start_review(open, SAME, None);
             return (lab, None);
         }
 
         let why = match reviewed.first() {
-            Some(answer) if let Some(address) = prediction_address(answer) => return Self::open(&address),
+            Some(answer) if let Some(lab) = of_prediction(answer) => return (lab, None),
             Some(answer) if let Some(lab) = Self::of_own_run(answer) => return (lab, None),
             Some(answer) => match lab.review_as_item(answer) {
                 Ok(()) => return (lab, None),
@@ -78,9 +78,12 @@ impl Lab {
             items.extend(questions(&source, answer));
         }
 
-        for (item, title) in items {
-            let first = Item { concept: answer.concept.clone(), ..item };
-            self.start_review(vec![Turn::Computed(Box::new(Round { first, second: None }))], title);
+        for (first, title) in items {
+            self.start_review(
+                vec![Turn::Computed(Box::new(Round { first, second: None }))],
+                title,
+                Some(answer.clone()),
+            );
             if self.read(|state| Some(state.course.as_ref()?.active.as_ref()?.question.is_ok())) == Some(true) {
                 return Ok(());
             }
@@ -88,18 +91,26 @@ impl Lab {
         Err("its lesson has no question that can be asked".into())
     }
 
-    fn start_review(&self, rounds: Vec<Turn>, title: &'static str) {
+    fn start_review(&self, rounds: Vec<Turn>, title: &'static str, reviewed: Option<Answer>) {
         let attempt = InterviewAttempt { rounds, ..InterviewAttempt::default() };
-        self.start_interview(Interview { attempt, review: Some(title), ..Interview::default() });
+        self.start_interview(Interview { attempt, review: Some(title), reviewed, ..Interview::default() });
     }
 }
 
-/// Returns the address of the step whose prediction `answer` answers, if it still has one.
-fn prediction_address(answer: &Answer) -> Option<String> {
+/// Opens the step whose prediction `answer` answers, if it still has one.
+fn of_prediction(answer: &Answer) -> Option<Lab> {
     let name = answer.step()?;
     let lesson = lab_lessons::lesson(&answer.lesson).ok()?;
     let step = lesson.steps.iter().find(|step| step.name == name)?;
-    directed::of(step).is_some_and(Direction::is_prediction).then(|| format!("lesson={}&step={name}", lesson.name))
+    if !directed::of(step).is_some_and(Direction::is_prediction) {
+        return None;
+    }
+
+    let SavedPosition { mut answers, tries, passed, .. } = SavedPosition::load(&lesson.name).unwrap_or_default();
+    answers.remove(&answer.quiz);
+    let left = SavedPosition { step_name: Some(name.into()), tries, answers, passed, ..SavedPosition::default() };
+    let (course, backend) = Course::reviewing(lesson, left).ok()?;
+    Some(Lab::with_course(course, backend))
 }
 
 /// Returns the questions of `lesson` with the titles of their reviews, the nearest to that of `answer` first.

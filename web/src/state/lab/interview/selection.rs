@@ -79,9 +79,10 @@ fn interview_turns(options: &InterviewOptions) -> Vec<Turn> {
 }
 
 /// Selects [`SOLID`] marked questions and an open one from each topic. Missed ideas come first, then the questions nearest
-/// to the level, and among those the ones that the learner has not seen.
+/// to the level, and among those the ones that the learner has not seen. A question that would not count comes last.
 fn practice_turns(options: &InterviewOptions) -> Vec<Turn> {
     let memory = Memory::load();
+    let now_ms = js_sys::Date::now();
     let rank = |concept: &str, level: &str| {
         let latest = memory.latest(concept);
         (latest.is_none_or(|it| it.right), level_gap(level, &options.level), latest.is_some(), luck::seed())
@@ -94,7 +95,9 @@ fn practice_turns(options: &InterviewOptions) -> Vec<Turn> {
         for lesson in entries.filter_map(|entry| lab_lessons::lesson(entry.name).ok()) {
             for template in lesson.quizzes.iter().filter(|template| template.kind != Kind::Words) {
                 let round = Box::new(Round::of(&lesson, template, lesson.seed));
-                marked.push((rank(&template.concept, &template.level), Turn::Computed(round)));
+                let mut own = memory.answers.iter().filter(|it| it.quiz == template.name && it.lesson == lesson.name);
+                let is_retry = own.any(|it| it.is_fresh_mistake(now_ms));
+                marked.push(((is_retry, rank(&template.concept, &template.level)), Turn::Computed(round)));
             }
         }
         marked.order_by_key(|(rank, _)| *rank);
