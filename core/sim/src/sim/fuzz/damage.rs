@@ -5,11 +5,15 @@ use lab_runtime::{
     command::AdminCommand,
     view::{Action, PathChange},
 };
+use lab_server::metadata::image::ConfigResource;
 
 use super::Fuzz;
-use crate::sim::{
-    paths::ROOT,
-    survival::{Conditions, Damage, Stopped, is_checked},
+use crate::{
+    program::Process,
+    sim::{
+        paths::ROOT,
+        survival::{Conditions, Damage, Stopped, is_checked},
+    },
 };
 
 /// The settings with which a topic deletes no more records by itself.
@@ -35,14 +39,7 @@ impl Fuzz {
         if !self.world.scenario().has_safeguards || !self.world.violations().is_empty() {
             return Ok(());
         }
-        let topics = self.world.view().headline().into_iter().map(|it| it.partition.name.topic);
-        for topic in topics.filter(|topic| is_checked(topic)).collect::<SortedSet<_>>() {
-            for (key, value) in KEEP_ALL {
-                let command = AdminCommand::Config { topic: topic.clone(), key: key.into(), value: value.into() };
-                self.act(Action::Admin { command });
-            }
-        }
-        self.advance_to(self.world.now().plus_ms(SETTLE_MS)).ok_or("stopped before the end")?;
+        self.keep_all_records()?;
         if self.rng.u8(..3) == 0 {
             self.leave_broker_behind().ok_or("stopped before the end")?;
         }
@@ -64,6 +61,48 @@ impl Fuzz {
         Ok(())
     }
 
+    /// Gives each checked topic the settings of [`KEEP_ALL`]. Every request opens a connection, which a
+    /// `connection_creation_rate` quota may close (KIP-612), so those without effect are sent again.
+    fn keep_all_records(&mut self) -> Result<(), String> {
+        let mut missing = self.missing_settings();
+        loop {
+            for command in &missing {
+                self.act(Action::Admin { command: command.clone() });
+            }
+            self.advance_to(self.world.now().plus_ms(SETTLE_MS)).ok_or("stopped before the end")?;
+
+            let sent = std::mem::replace(&mut missing, self.missing_settings());
+            let Some(command) = missing.first() else { return Ok(()) };
+            if missing == sent {
+                return Err(format!(
+                    "a converged cluster accepts settings: `{}` had no effect",
+                    command.words().join(" ")
+                ));
+            }
+        }
+    }
+
+    /// Returns a command for each setting of [`KEEP_ALL`] that no broker has for a checked topic.
+    fn missing_settings(&self) -> Vec<AdminCommand> {
+        let is_set = |topic: &str, key, value| {
+            self.world.nodes.iter().any(|node| match &node.process {
+                Some(Process::Broker(broker)) => {
+                    broker.image().config(&ConfigResource::topic(topic), key) == Some(value)
+                }
+                _ => false,
+            })
+        };
+
+        let mut missing = Vec::new();
+        let topics = self.world.view().headline().into_iter().map(|it| it.partition.name.topic);
+        for topic in topics.filter(|topic| is_checked(topic)).collect::<SortedSet<_>>() {
+            for (key, value) in KEEP_ALL.into_iter().filter(|(key, value)| !is_set(&topic, *key, *value)) {
+                missing.push(AdminCommand::Config { topic: topic.clone(), key: key.into(), value: value.into() });
+            }
+        }
+        missing
+    }
+
     /// Stops one of several brokers, and writes records that its replicas miss.
     fn leave_broker_behind(&mut self) -> Option<()> {
         let brokers = &self.world.scenario().brokers;
@@ -80,5 +119,28 @@ impl Fuzz {
             self.advance_to(self.world.now().plus_ms(STALE_MS))?;
         }
         Some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::{Session, World};
+
+    #[test]
+    fn retention_is_turned_off_although_a_quota_closes_connections() {
+        let scenario = "brokers=1,topic a rf=1,topic b rf=1,topic c rf=1,retention.ms=10000,quota.window.num=5,\
+                        quota ips/<default> connection_creation_rate=1";
+        let mut fuzz = Fuzz::of(World::from_session(&Session::new(scenario, 1)).unwrap());
+        fuzz.world.run_for(20_000);
+        let expiring = |fuzz: &Fuzz| {
+            let replicas = fuzz.world.view().nodes.into_iter().filter_map(|it| it.broker).flat_map(|it| it.replicas);
+            replicas.filter(|it| it.retention_ms == Some(10_000)).count()
+        };
+        assert!(expiring(&fuzz) >= 3);
+
+        assert_eq!(fuzz.keep_all_records(), Ok(()));
+        assert_eq!(expiring(&fuzz), 0);
+        assert!(fuzz.world.actions().len() > 3 * KEEP_ALL.len(), "no request was lost");
     }
 }
