@@ -81,7 +81,7 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
                 <HealthLine snapshot={snapshot.clone()} focus={partition.clone()} />
             } else {
                 <p class="ui-health"><Glyph name="info" />{
-                    if has_events && !active.has_premise { "The cluster before the events in the question." } else { "The cluster that the question describes." }
+                    if has_events && !active.has_premise { "The cluster now, before anything else happens." } else { "The cluster that the question describes." }
                 }</p>
             }
             <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} scene={*scene} {partition} callouts={active.callouts()} has_status=false />
