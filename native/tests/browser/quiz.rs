@@ -188,3 +188,19 @@ async fn an_open_question_hides_the_diagnosis_but_not_the_evidence() {
     page.until("the diagnosis", is_explained, |it| it == true).await;
     page.close().await;
 }
+
+#[tokio::test]
+async fn a_question_about_an_application_shows_it_on_a_phone() {
+    let Some(server) = Server::serve() else { return };
+    let scenario = "offsets.topic.num.partitions=1,topic clicks partitions=1,table totals,producer P1,\
+                    application T1 subscribe=clicks group.id=g exactly-once=off steps=\"parse | insert totals\",\
+                    traffic clicks every=500 keys=4 values=x,opens=15000";
+    let page = Page::open(&server.url(&format!("/#scenario={scenario}")), 390, 664).await;
+    pose(&page, "why-stuck").await;
+
+    let is_shown = "(card => { const box = card.getBoundingClientRect(); \
+                    return card.contains(document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)) \
+                    })(document.querySelector('#cluster [data-node=\"1201\"]'))";
+    page.until("the application in view", is_shown, |it| it == true).await;
+    page.close().await;
+}

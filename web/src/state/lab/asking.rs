@@ -4,7 +4,7 @@
 //! `directed/prediction.rs`, `quiz.rs` and `mystery.rs`.
 
 use gloo::timers::callback::Timeout;
-use lab_common::id::TopicPartition;
+use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{
     Kind,
     cluster_quiz::{self, Posed, Target},
@@ -15,7 +15,7 @@ use super::{
     Lab, Mode, State,
     demonstration::Watch,
     draft::{Draft, typed_key},
-    question::{HistoryPoint, QuestionDelay, subject_group},
+    question::{HistoryPoint, QuestionDelay, subject_application, subject_group},
 };
 use crate::state::{
     backend::{Backend, StandInNote},
@@ -42,6 +42,8 @@ pub struct ActiveQuestion {
     pub about: Option<TopicPartition>,
     /// The group that a generated question mentions.
     pub(crate) group: Option<String>,
+    /// The application that a generated question mentions.
+    pub(crate) application: Option<NodeId>,
     /// What the options stand for, if they can be pressed in the picture.
     pub(crate) target: Option<Target>,
     /// Whether the question was generated from the cluster's state, which the page then must not interpret.
@@ -80,6 +82,7 @@ impl ActiveQuestion {
             instead: None,
             about: None,
             group: None,
+            application: None,
             is_generated: false,
             of: HistoryPoint::of(backend),
             has_premise: false,
@@ -93,7 +96,8 @@ impl ActiveQuestion {
         let Posed { question, about, target, lesson, .. } = posed;
         let note = Answer { taught_in: lesson, origin, ..blank_note(cluster_quiz::NAME, &question) };
         let group = subject_group(backend, &question.stem);
-        Self { about, group, target, is_generated: true, ..Self::pose(backend, Ok(question), note) }
+        let application = subject_application(backend, &question.stem);
+        Self { about, group, application, target, is_generated: true, ..Self::pose(backend, Ok(question), note) }
     }
 
     pub(crate) fn is_open(&self) -> bool {

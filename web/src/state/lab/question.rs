@@ -1,7 +1,7 @@
 //! A lesson's question. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
 //! cluster changes anyway, the question is withdrawn and can be asked again.
 
-use lab_common::id::TopicPartition;
+use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{
     StepKind, Template,
     cause::cause,
@@ -247,6 +247,11 @@ pub(super) fn subject_group(backend: &Backend, stem: &str) -> Option<String> {
         let consumer = view.consumers().find(|it| mentions(&stem, &format!("consumer_{}", it.name.to_lowercase())));
         consumer?.group_id.clone()
     })
+}
+
+/// Returns the application that `stem` names.
+pub(super) fn subject_application(backend: &Backend, stem: &str) -> Option<NodeId> {
+    backend.view().applications().map(|it| &it.consumer).find(|it| mentions(stem, &it.name)).map(|it| it.id)
 }
 
 fn mentions(stem: &str, name: &str) -> bool {

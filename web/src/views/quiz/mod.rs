@@ -227,9 +227,10 @@ fn use_subject(active: &ActiveQuestion) {
     });
 
     // The map shares the window with a generated question, so its subject may be out of view.
-    let part = match (&active.group, &active.about) {
-        (Some(group), _) if active.target.is_none() => format!("data-part='group:{group}'"),
-        (_, Some(partition)) => format!("data-part^='replica:{partition}@'"),
+    let part = match (active.application, &active.group, &active.about) {
+        (Some(id), ..) if active.target.is_none() => format!("data-node='{id}'"),
+        (_, Some(group), _) if active.target.is_none() => format!("data-part='group:{group}'"),
+        (.., Some(partition)) => format!("data-part^='replica:{partition}@'"),
         _ => "data-node".into(),
     };
     use_effect_with((part, active.is_generated, active.phase), |(part, is_generated, _)| {
