@@ -12,6 +12,7 @@ pub mod random;
 pub mod sorted;
 pub mod text;
 pub mod time;
+pub mod work;
 
 /// Keeps the old name of a method as a deprecated wrapper: `renamed!(old => new(&Self, offset: i64) -> bool)`.
 #[macro_export]

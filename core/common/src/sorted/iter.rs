@@ -2,6 +2,8 @@
 
 use std::{iter::Flatten, slice, vec};
 
+use crate::work;
+
 /// Defines an iterator that walks over `$chunks`, and turns each entry into an `$item`. It knows its length, so that
 /// `collect()` allocates once and serializers can write the length first.
 macro_rules! iterator {
@@ -22,6 +24,7 @@ macro_rules! iterator {
 
             fn next(&mut self) -> Option<$item> {
                 self.left = self.left.checked_sub(1)?;
+                work::count(1);
                 self.entries.next().map($convert)
             }
 
@@ -37,6 +40,7 @@ macro_rules! iterator {
         impl<$($parameter),*> DoubleEndedIterator for $name<$($parameter),*> {
             fn next_back(&mut self) -> Option<$item> {
                 self.left = self.left.checked_sub(1)?;
+                work::count(1);
                 self.entries.next_back().map($convert)
             }
         }

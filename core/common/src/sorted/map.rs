@@ -15,12 +15,12 @@ use super::{
     entry::{Entry, OccupiedEntry, VacantEntry},
     iter::{IntoIter, IntoKeys, Iter, IterMut, Keys, Values, ValuesMut},
 };
+use crate::work;
 
 /// The most entries in a chunk. An insertion moves entries within one chunk, and a split moves the list of chunks.
 pub(super) const CHUNK: usize = 128;
 
 /// A map that is ordered by key. Its methods do what those of `BTreeMap` do.
-#[derive(Clone)]
 pub struct SortedMap<K, V> {
     /// No chunk is empty, and the keys ascend within each chunk and from one chunk to the next.
     chunks: Vec<Vec<(K, V)>>,
@@ -140,6 +140,7 @@ impl<K, V> SortedMap<K, V> {
 
     /// The closures are trait objects, so that all calls on one type of map share this code.
     fn take_where(&mut self, is_taken: &mut dyn FnMut(&K, &mut V) -> bool, take: &mut dyn FnMut((K, V))) {
+        work::count(self.len);
         for chunk in &mut self.chunks {
             for entry in chunk.extract_if(.., |(key, value)| is_taken(key, value)) {
                 self.len -= 1;
@@ -208,6 +209,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
+        work::count(1);
         // A key above all others belongs in the last chunk, so that one is not compared.
         let Some((_, earlier)) = self.chunks.split_last() else { return Err(Position::default()) };
         let chunk = earlier.partition_point(|chunk| chunk[chunk.len() - 1].0.borrow() < key);
@@ -322,7 +324,10 @@ impl<K: Ord, V> SortedMap<K, V> {
             let indexes = span.within(number, chunk.len());
             &mut chunk[indexes]
         });
-        entries.map(|(key, value)| (&*key, value))
+        entries.map(|(key, value)| {
+            work::count(1);
+            (&*key, value)
+        })
     }
 
     fn span<Q: Ord + ?Sized>(&self, start: Bound<&Q>, end: Bound<&Q>) -> Span
@@ -383,6 +388,7 @@ impl<'a, K, V> Iterator for Range<'a, K, V> {
         if self.span.start >= self.span.end {
             return None;
         }
+        work::count(1);
         let (key, value) = self.map.at(self.span.start);
         self.span.start = self.map.following(self.span.start);
         Some((key, value))
@@ -398,9 +404,17 @@ impl<K, V> DoubleEndedIterator for Range<'_, K, V> {
         if self.span.start >= self.span.end {
             return None;
         }
+        work::count(1);
         self.span.end = self.map.preceding(self.span.end);
         let (key, value) = self.map.at(self.span.end);
         Some((key, value))
+    }
+}
+
+impl<K: Clone, V: Clone> Clone for SortedMap<K, V> {
+    fn clone(&self) -> Self {
+        work::count(self.len);
+        Self { chunks: self.chunks.clone(), len: self.len }
     }
 }
 

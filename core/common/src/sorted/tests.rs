@@ -9,6 +9,7 @@ use std::{
 use fastrand::Rng;
 
 use super::{SortedMap, SortedSet, map::CHUNK};
+use crate::work;
 
 fn bound(rng: &mut Rng, key: u16) -> Bound<u16> {
     [Bound::Included(key), Bound::Excluded(key), Bound::Unbounded][rng.usize(..3)]
@@ -89,4 +90,15 @@ fn a_set_behaves_as_a_b_tree() {
         assert_eq!(a.cmp(&b), x.cmp(&y));
         assert_eq!(format!("{a:?}"), format!("{x:?}"));
     }
+}
+
+#[test]
+fn scans_and_copies_count_as_work() {
+    let mut map: SortedMap<u32, u32> = (0..300).map(|key| (key, key)).collect();
+    assert_eq!(work::measure(|| assert!(map.contains_key(&7))), 1);
+    assert_eq!(work::measure(|| assert_eq!(map.values().min(), Some(&0))), 300);
+    assert_eq!(work::measure(|| assert_eq!(map.range(290..).count(), 10)), 11);
+    assert_eq!(work::measure(|| map.retain(|_, _| true)), 300);
+    assert_eq!(work::measure(|| drop(map.clone())), 300);
+    assert_eq!(work::measure(|| work::debug_check(|| drop(map.clone()))), 0);
 }

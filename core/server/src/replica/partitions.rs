@@ -89,7 +89,7 @@ mod counting {
     /// partition accesses.
     pub fn uncounted(check: impl FnOnce()) {
         let before = access_count();
-        check();
+        lab_common::work::debug_check(check);
         ACCESSES.set(before);
     }
 }
