@@ -155,6 +155,7 @@ impl Broker {
                     self.publish(ctx, &std::mem::take(&mut delta));
                     let old = std::mem::take(&mut self.image);
                     self.authorizer.acls_changed();
+                    self.shares.reconfigured(None);
                     let mut ignored = Delta::default();
                     records.iter().for_each(|value| self.replay(end_offset - 1, value, &mut ignored));
                     self.image.advance(end_offset - 1);
@@ -179,6 +180,11 @@ impl Broker {
         match applied {
             Ok(Change::Acl { .. }) => self.authorizer.acls_changed(),
             Ok(change) => {
+                if let Change::Config { resource, .. } = &change
+                    && resource.kind == ResourceType::Group
+                {
+                    self.shares.reconfigured(Some(&resource.name));
+                }
                 self.replicas.note_change(&change, &self.image);
                 delta.add(change);
             }

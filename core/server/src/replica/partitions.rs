@@ -3,52 +3,82 @@
 
 use std::ops::{Index, RangeBounds};
 
-use lab_common::sorted::SortedMap;
+use lab_common::sorted::{SortedMap, SortedSet};
 
-use super::{PartitionKey, partition::Partition};
+use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
 #[derive(Clone, Debug, Default)]
-pub struct Partitions(SortedMap<PartitionKey, Partition>);
+pub struct Partitions {
+    all: SortedMap<PartitionKey, Partition>,
+    /// The replicas whose next mutable access moves them to `accessed`. No change can bypass that.
+    watched: SortedSet<PartitionKey>,
+    accessed: Vec<PartitionKey>,
+}
 
 impl Partitions {
     pub fn get(&self, key: &PartitionKey) -> Option<&Partition> {
         count_access();
-        self.0.get(key)
+        self.all.get(key)
     }
 
     pub fn get_mut(&mut self, key: &PartitionKey) -> Option<&mut Partition> {
         count_access();
-        self.0.get_mut(key)
+        self.note_access(*key);
+        self.all.get_mut(key)
     }
 
     pub fn contains_key(&self, key: &PartitionKey) -> bool {
         count_access();
-        self.0.contains_key(key)
+        self.all.contains_key(key)
     }
 
     pub fn insert(&mut self, key: PartitionKey, partition: Partition) {
-        self.0.insert(key, partition);
+        self.note_access(key);
+        self.all.insert(key, partition);
     }
 
     pub fn remove(&mut self, key: &PartitionKey) -> Option<Partition> {
         count_access();
-        self.0.remove(key)
+        self.note_access(*key);
+        self.all.remove(key)
     }
 
     pub fn keys(&self) -> impl Iterator<Item = &PartitionKey> {
-        self.0.keys().inspect(|_| count_access())
+        self.all.keys().inspect(|_| count_access())
     }
 
     pub fn values(&self) -> impl Iterator<Item = &Partition> {
-        self.0.values().inspect(|_| count_access())
+        self.all.values().inspect(|_| count_access())
     }
 
     pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
-        self.0.values_mut().inspect(|_| count_access())
+        self.accessed.extend(std::mem::take(&mut self.watched));
+        self.all.values_mut().inspect(|_| count_access())
     }
 
     pub fn range(&self, range: impl RangeBounds<PartitionKey>) -> impl Iterator<Item = (&PartitionKey, &Partition)> {
-        self.0.range(range).inspect(|_| count_access())
+        self.all.range(range).inspect(|_| count_access())
+    }
+
+    fn note_access(&mut self, key: PartitionKey) {
+        if self.watched.is_empty() {
+            return;
+        }
+        let was_watched = self.watched.remove(&key);
+        if was_watched {
+            self.accessed.push(key);
+        }
+    }
+}
+
+impl ReplicaManager {
+    /// Has [`Self::next_watched_change`] report the replica `key` once, when it may have changed.
+    pub(crate) fn watch(&mut self, key: PartitionKey) {
+        self.partitions.watched.insert(key);
+    }
+
+    pub(crate) fn next_watched_change(&mut self) -> Option<PartitionKey> {
+        self.partitions.accessed.pop()
     }
 }
 
@@ -57,7 +87,7 @@ impl Index<&PartitionKey> for Partitions {
 
     fn index(&self, key: &PartitionKey) -> &Partition {
         count_access();
-        &self.0[key]
+        &self.all[key]
     }
 }
 

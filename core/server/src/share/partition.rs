@@ -201,6 +201,10 @@ impl SharePartition {
         self.start_offset
     }
 
+    pub fn has_records_in_flight(&self) -> bool {
+        !self.ranges.is_empty()
+    }
+
     pub fn next_expiry(&self) -> Option<Time> {
         self.next_expiry
     }

@@ -1,7 +1,10 @@
 //! Share sessions: the partitions that a member fetches from this broker, and the epoch of its next request (KIP-932;
 //! `ShareSessionCache`, `SharePartitionManager.newContext`). A session ends with its connection.
 
-use lab_common::{id::ConnId, sorted::SortedMap};
+use lab_common::{
+    id::ConnId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{error::ErrorCode, share_fetch::FINAL_EPOCH};
 
 use crate::replica::PartitionKey;
@@ -10,7 +13,10 @@ use crate::replica::PartitionKey;
 pub(crate) type SessionKey = (String, String);
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ShareSessions(SortedMap<SessionKey, ShareSession>);
+pub(crate) struct ShareSessions {
+    sessions: SortedMap<SessionKey, ShareSession>,
+    by_conn: SortedSet<(ConnId, SessionKey)>,
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct ShareSession {
@@ -28,16 +34,21 @@ impl ShareSessions {
         conn: ConnId,
         max_sessions: usize,
     ) -> Result<&mut ShareSession, ErrorCode> {
-        self.0.remove(key);
-        if self.0.len() >= max_sessions {
+        self.close(key);
+        if self.sessions.len() >= max_sessions {
             return Err(ErrorCode::ShareSessionLimitReached);
         }
-        Ok(self.0.entry(key.clone()).or_insert(ShareSession { conn, next_epoch: 1, partitions: SortedMap::new() }))
+        self.by_conn.insert((conn, key.clone()));
+        Ok(self.sessions.entry(key.clone()).or_insert(ShareSession {
+            conn,
+            next_epoch: 1,
+            partitions: SortedMap::new(),
+        }))
     }
 
     /// Checks the epoch of a request in an existing session, and advances it.
     pub fn advance(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut ShareSession, ErrorCode> {
-        let session = self.0.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
+        let session = self.sessions.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
         if epoch == session.next_epoch {
             session.next_epoch = epoch.checked_add(1).unwrap_or(1);
         } else if epoch != FINAL_EPOCH {
@@ -47,19 +58,26 @@ impl ShareSessions {
     }
 
     pub fn get_mut(&mut self, key: &SessionKey) -> Option<&mut ShareSession> {
-        self.0.get_mut(key)
+        self.sessions.get_mut(key)
     }
 
     pub fn close(&mut self, key: &SessionKey) {
-        self.0.remove(key);
+        if let Some(session) = self.sessions.remove(key) {
+            self.by_conn.remove(&(session.conn, key.clone()));
+        }
     }
 
     /// Ends the sessions that were opened on `conn`, and returns their keys.
     pub fn close_connection(&mut self, conn: ConnId) -> Vec<SessionKey> {
-        self.0.take_if(|_, session| session.conn == conn).into_iter().map(|(key, _)| key).collect()
+        let listed = self.by_conn.range((conn, SessionKey::default())..).take_while(|(other, _)| *other == conn);
+        let keys: Vec<SessionKey> = listed.map(|(_, key)| key.clone()).collect();
+        for key in &keys {
+            self.close(key);
+        }
+        keys
     }
 
     pub fn has_group(&self, group: &str) -> bool {
-        self.0.range((group.to_owned(), String::new())..).next().is_some_and(|((first, _), _)| first == group)
+        self.sessions.range((group.to_owned(), String::new())..).next().is_some_and(|((first, _), _)| first == group)
     }
 }

@@ -53,7 +53,7 @@ impl Api for ShareAcknowledgeRequest {
         }
         let mut request = PendingShare::new(reply, session, epoch);
         broker.acknowledge(ctx, &mut request, batches, self.is_renew_ack);
-        broker.shares.pending.insert(request.reply.conn, request);
+        broker.shares.pending.submit(request);
     }
 }
 

@@ -112,19 +112,17 @@ impl Broker {
     /// Sends the dead letters that are due, and handles the responses. Returns whether it did anything.
     pub(super) fn drive_dead_letters(&mut self, ctx: &mut Ctx) -> bool {
         let mut due = Vec::new();
-        for (group, slots) in &mut self.shares.partitions {
-            for (key, slot) in slots {
-                if slot.dead_letters.is_none() {
-                    let ranges = slot.loaded.as_mut().map(SharePartition::take_archiving).filter(|it| !it.is_empty());
-                    slot.dead_letters = ranges.map(|ranges| Job { ranges, due: Some(ctx.now.mono), ..Job::default() });
-                }
-                if let Some(job) = &mut slot.dead_letters
-                    && job.due.take_if(|at| *at <= ctx.now.mono).is_some()
-                {
-                    due.push((group.clone(), *key, slot.load));
-                }
+        self.shares.partitions.visit_active(|share, slot| {
+            if slot.dead_letters.is_none() {
+                let ranges = slot.loaded.as_mut().map(SharePartition::take_archiving).filter(|it| !it.is_empty());
+                slot.dead_letters = ranges.map(|ranges| Job { ranges, due: Some(ctx.now.mono), ..Job::default() });
             }
-        }
+            if let Some(job) = &mut slot.dead_letters
+                && job.due.take_if(|at| *at <= ctx.now.mono).is_some()
+            {
+                due.push((share.group.clone(), share.partition, slot.load));
+            }
+        });
         for (group, key, load) in &due {
             if let Err(outcome) = self.send_dead_letters(ctx, group, *key) {
                 self.dead_letters_returned(ctx, (group, *key, *load), outcome);
@@ -150,7 +148,7 @@ impl Broker {
 
     /// Queues the next batch of a share-partition's job for the leader of the dead-letter partition.
     fn send_dead_letters(&mut self, ctx: &mut Ctx, group: &str, key: PartitionKey) -> Result<(), Outcome> {
-        let slot = &self.shares.partitions[group][&key];
+        let slot = self.shares.partitions.get(group, key).expect("its job is due");
         let ranges = &slot.dead_letters.as_ref().expect("the job is due").ranges;
         ctx.out.because(ranges[0].cause);
         let name = check_topic(&self.image, &self.config, group).map_err(Outcome::Fatal)?.to_owned();
@@ -165,7 +163,7 @@ impl Broker {
         let to = PartitionKey { topic_id: topic.id, partition };
         let first = ranges[0].first;
         let remote = self.remote_originals(ctx, group, key, first)?;
-        let slot = &self.shares.partitions[group][&key];
+        let slot = self.shares.partitions.get(group, key).expect("its job is due");
         let ranges = &slot.dead_letters.as_ref().expect("the job is due").ranges;
         let replica = self.replicas.get(key).ok_or_else(|| Outcome::Retriable("the log is offline".into()))?;
         let delivery_limit = ShareSettings::of(&self.image, &self.config, group).delivery_limit;
@@ -206,7 +204,7 @@ impl Broker {
         (group, key, load): (&str, PartitionKey, u64),
         outcome: Outcome,
     ) {
-        let slot = self.shares.partitions.get_mut(group).and_then(|slots| slots.get_mut(&key));
+        let slot = self.shares.partitions.get_mut(group, key);
         let Some(slot) = slot.filter(|slot| slot.load == load) else { return };
         let (Some(share), Some(job)) = (&mut slot.loaded, &mut slot.dead_letters) else { return };
         let group = group.to_owned();

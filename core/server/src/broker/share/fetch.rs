@@ -43,6 +43,13 @@ pub(super) struct FetchPlan {
     pub deadline: Time,
 }
 
+impl FetchPlan {
+    /// Whether a single available record ends the wait.
+    pub fn takes_any_record(&self) -> bool {
+        self.min_bytes <= 1 && self.demand.max_records > 0
+    }
+}
+
 impl Api for ShareFetchRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let reject = |broker: &mut Broker, ctx: &mut Ctx, reply: &Reply, error: ErrorCode| {
@@ -101,7 +108,7 @@ impl Api for ShareFetchRequest {
             error.is_none()
         });
         request.fetch = Some(plan);
-        broker.shares.pending.insert(request.reply.conn, request);
+        broker.shares.pending.submit(request);
     }
 }
 
@@ -184,10 +191,20 @@ impl Broker {
         }
     }
 
+    /// Whether a fetch has nothing to load, archive, acquire or report in a share-partition.
+    pub(super) fn is_share_idle(&self, group: &str, key: PartitionKey, settings: &ShareSettings) -> bool {
+        let leader = self.replicas.find(&self.image, key).ok().filter(|it| it.check_leader(-1).is_ok());
+        let (Some(leader), Some(slot)) = (leader, self.shares.partitions.get(group, key)) else { return false };
+        slot.loaded.as_ref().is_none_or(|share| {
+            leader.log.log_start_offset() <= share.start_offset()
+                && share.fetch_offset(settings.max_locks).is_none_or(|offset| offset >= readable_end(leader, settings))
+        })
+    }
+
     /// Returns how many bytes the fetch could read now.
-    fn share_backlog(&mut self, ctx: &Ctx, group: &str, plan: &FetchPlan, settings: &ShareSettings) -> u64 {
-        let mut backlog = |key: PartitionKey| {
-            let offset = self.shares.loaded_mut(group, key)?.fetch_offset(settings.max_locks)?;
+    fn share_backlog(&self, ctx: &Ctx, group: &str, plan: &FetchPlan, settings: &ShareSettings) -> u64 {
+        let backlog = |key: PartitionKey| {
+            let offset = self.shares.loaded(group, key)?.fetch_offset(settings.max_locks)?;
             let partition = self.replicas.get(key)?;
             let offset = offset.max(partition.log.log_start_offset());
             Some(match partition.log.backlog(ctx.disk, offset, readable_end(partition, settings), false).ok()? {
@@ -207,12 +224,20 @@ impl Broker {
         plan: Option<&FetchPlan>,
         settings: &ShareSettings,
     ) -> Result<Option<PartitionData>, ErrorCode> {
+        let group = &request.session.0;
+        if self.is_share_idle(group, key, settings) {
+            return Ok(None);
+        }
         let partition = self.replicas.find(&self.image, key)?;
         partition.check_leader(-1)?;
-        self.shares.load(ctx, &request.session.0, key, partition.leader_epoch());
-        let (Some(share), Some(plan)) = (self.shares.loaded_mut(&request.session.0, key), plan) else {
+        if self.shares.partitions.get(group, key).is_none() {
+            self.load_share_partition(ctx, group, key, partition.leader_epoch());
             return Ok(None);
-        };
+        }
+
+        let Some(plan) = plan else { return Ok(None) };
+        // This counts as a change, so the next poll repeats a read that finds nothing yet, as in remote storage.
+        let Some(share) = self.shares.loaded_mut(group, key) else { return Ok(None) };
         let log = &partition.log;
         let end = readable_end(partition, settings);
         share.archive_below(log.log_start_offset());

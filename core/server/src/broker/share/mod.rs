@@ -8,11 +8,13 @@ mod offsets;
 mod partitions;
 mod pending;
 mod persister;
+mod purgatory;
 mod remote;
+mod slots;
 
 use std::sync::Arc;
 
-use lab_common::{id::ConnId, sorted::SortedMap};
+use lab_common::id::ConnId;
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     machine::{Ctx, Input, Time},
@@ -21,7 +23,7 @@ use lab_runtime::{
 
 pub(super) use self::{acknowledge::check_member_id, persister::Purpose};
 use self::{
-    dead_letters::DeadLetters, offsets::Descriptions, partitions::Slot, pending::PendingShare, persister::Persister,
+    dead_letters::DeadLetters, offsets::Descriptions, persister::Persister, purgatory::SharePurgatory, slots::Slots,
 };
 use super::{Broker, component::Component, coordinators::Coordinator, observer::Delta};
 use crate::{
@@ -40,13 +42,13 @@ use crate::{
 pub(super) struct Shares {
     coordinator: CoordinatorRuntime<Shard>,
     pub persister: Persister,
-    /// The share-partitions that this broker leads, by group.
-    partitions: SortedMap<String, SortedMap<PartitionKey, Slot>>,
+    /// The share-partitions that this broker leads.
+    partitions: Slots,
     sessions: ShareSessions,
     /// The sessions that have ended, and whose records are not released yet.
     closed: Vec<SessionKey>,
     /// The ShareFetch and ShareAcknowledge requests that are waiting for records or for a write.
-    pending: SortedMap<ConnId, PendingShare>,
+    pending: SharePurgatory,
     descriptions: Descriptions,
     dead_letters: DeadLetters,
 }
@@ -56,10 +58,10 @@ impl Shares {
         Self {
             coordinator: CoordinatorRuntime::new(Arc::clone(config), fastrand::Rng::with_seed(0)),
             persister: Persister::new(config),
-            partitions: SortedMap::new(),
+            partitions: Slots::default(),
             sessions: ShareSessions::default(),
             closed: Vec::new(),
-            pending: SortedMap::new(),
+            pending: SharePurgatory::default(),
             descriptions: Descriptions::new(config),
             dead_letters: DeadLetters::new(config),
         }
@@ -76,12 +78,19 @@ impl Shares {
             && self.dead_letters.is_idle()
     }
 
+    /// Retries the waiting fetches of a `group` whose configs have changed, or of all groups.
+    pub fn reconfigured(&mut self, group: Option<&str>) {
+        match group {
+            Some(group) => self.pending.wake_group(group, None),
+            None => self.pending.wake_all(),
+        }
+    }
+
     pub fn views(&self, image: &MetadataImage) -> Vec<SharePartitionView> {
         if self.is_unused() {
             return Vec::new();
         }
-        let led =
-            self.partitions.values().flat_map(SortedMap::values).filter_map(|slot| Some(slot.loaded.as_ref()?.view()));
+        let led = self.partitions.iter().filter_map(|(.., slot)| Some(slot.loaded.as_ref()?.view()));
         let shards = self.coordinator.contexts().filter(|(_, context)| context.is_active());
         let views = led.chain(shards.flat_map(|(_, context)| context.shard.views(image)));
         let with_topic = |view: SharePartitionView| SharePartitionView {
@@ -111,8 +120,10 @@ impl Component for SharesComponent {
     fn cancel_requests(&self, broker: &mut Broker, conn: ConnId) {
         let shares = &mut broker.shares;
         // A request that closes its session has done so even if the client does not wait for the response.
-        shares.pending.remove(&conn).into_iter().for_each(|request| shares.end_session_if_final(&request));
-        shares.closed.extend(shares.sessions.close_connection(conn));
+        shares.pending.remove(conn).into_iter().for_each(|request| shares.end_session_if_final(&request));
+        for session in shares.sessions.close_connection(conn) {
+            shares.session_ended(session);
+        }
     }
 
     fn leadership_changed(&self, broker: &mut Broker, ctx: &mut Ctx) {
@@ -154,6 +165,7 @@ impl Component for SharesComponent {
                 break;
             }
         }
+        broker.shares.partitions.deactivate();
         ctx.out.because(cause);
     }
 
@@ -171,17 +183,15 @@ impl Component for SharesComponent {
         if shares.is_unused() || broker.is_closing() {
             return None;
         }
-        let slots = || shares.partitions.values().flat_map(SortedMap::values);
-        let locks = slots().filter_map(|slot| slot.loaded.as_ref()?.next_expiry());
-        let retries = slots().filter_map(|slot| slot.dead_letters.as_ref()?.due);
-        let fetches = shares.pending.values().filter_map(|request| Some(request.fetch.as_ref()?.deadline));
-        let others = [
+        let deadlines = [
+            shares.partitions.deadline(),
+            shares.pending.deadline(),
             shares.coordinator.deadline(),
             shares.persister.deadline(),
             shares.descriptions.channel.deadline(),
             shares.dead_letters.channel.deadline(),
         ];
-        locks.chain(retries).chain(fetches).chain(others.into_iter().flatten()).min()
+        deadlines.into_iter().flatten().min()
     }
 }
 
@@ -211,13 +221,11 @@ impl Coordinator for Shard {
 impl Broker {
     /// Returns the share-partitions that this broker leads or is loading.
     pub fn led_shares(&self) -> impl Iterator<Item = LedShare<'_>> {
-        self.shares.partitions.iter().flat_map(|(group, slots)| {
-            slots.iter().map(move |(&partition, slot)| LedShare {
-                group,
-                partition,
-                load: slot.load,
-                loaded: slot.loaded.as_ref(),
-            })
+        self.shares.partitions.iter().map(|(group, partition, slot)| LedShare {
+            group,
+            partition,
+            load: slot.load,
+            loaded: slot.loaded.as_ref(),
         })
     }
 

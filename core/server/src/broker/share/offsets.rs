@@ -44,6 +44,8 @@ const LIST_OFFSETS_VERSION: i16 = 10;
 pub(super) struct Descriptions {
     pub channel: BrokerChannel<EndOffsetQuery>,
     pending: SortedMap<ConnId, Description>,
+    /// The requests that are new or have received a part, and so may be complete.
+    changed: SortedSet<ConnId>,
 }
 
 #[derive(Clone, Debug)]
@@ -66,7 +68,7 @@ pub(super) struct EndOffsetQuery {
 
 impl Descriptions {
     pub fn new(config: &NodeConfig) -> Self {
-        Self { channel: BrokerChannel::new(config, "share-lag"), pending: SortedMap::new() }
+        Self { channel: BrokerChannel::new(config, "share-lag"), pending: SortedMap::new(), changed: SortedSet::new() }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -104,6 +106,7 @@ impl Api for DescribeShareGroupOffsetsRequest {
             );
             groups.push(group);
         }
+        broker.shares.descriptions.changed.insert(reply.conn);
         broker.shares.descriptions.pending.insert(reply.conn, Description { reply, missing: groups.len(), groups });
     }
 }
@@ -147,9 +150,10 @@ impl Broker {
 
     /// Fills in a group's start offsets, and asks the leaders for the end offsets that its lag needs.
     pub(super) fn share_summaries_returned(&mut self, conn: ConnId, index: usize, results: Results) {
-        let Descriptions { channel, pending } = &mut self.shares.descriptions;
+        let Descriptions { channel, pending, changed } = &mut self.shares.descriptions;
         let description = pending.get_mut(&conn).expect("a description waits for all its parts");
         description.missing -= 1;
+        changed.insert(conn);
         let mut results = results.into_iter();
         for (t, topic) in
             description.groups[index].topics.iter_mut().enumerate().filter(|(_, topic)| !topic.topic_id.is_zero())
@@ -173,7 +177,7 @@ impl Broker {
 
     /// Requests end offsets, and sends the descriptions that are complete. Returns whether any end offset arrived.
     pub(super) fn drive_share_descriptions(&mut self, ctx: &mut Ctx) -> bool {
-        let Descriptions { channel, pending } = &mut self.shares.descriptions;
+        let Descriptions { channel, pending, changed } = &mut self.shares.descriptions;
         channel.drive(ctx, &self.image, LIST_OFFSETS_VERSION, end_offsets_request);
         let responses = channel.take_responses();
         for response in &responses {
@@ -181,6 +185,7 @@ impl Broker {
             for EndOffsetQuery { conn, place: [g, t, p], name, completed } in &response.items {
                 let description = pending.get_mut(conn).expect("a description waits for all its parts");
                 description.missing -= 1;
+                changed.insert(*conn);
                 let part = &mut description.groups[*g].topics[*t].partitions[*p];
                 let mut found =
                     topics.iter().filter(|topic| topic.name == name.topic).flat_map(|topic| &topic.partitions);
@@ -194,7 +199,11 @@ impl Broker {
                 }
             }
         }
-        for (_, Description { reply, groups, .. }) in pending.take_if(|_, description| description.missing == 0) {
+        while let Some(conn) = changed.pop_first() {
+            if pending[&conn].missing > 0 {
+                continue;
+            }
+            let Description { reply, groups, .. } = pending.remove(&conn).expect("it was just found");
             self.conns.respond::<DescribeShareGroupOffsetsRequest>(
                 ctx,
                 &reply,

@@ -1,67 +1,49 @@
 //! Loads, stores and drops the share-partitions that this broker leads (`SharePartitionManager`).
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::{error::ErrorCode, share_state_records::ShareSnapshotValue};
 use lab_runtime::{machine::Ctx, trace::GroupEvent};
 
-use super::{Purpose, Shares, dead_letters::Job};
+use super::{Purpose, Shares, slots::Slot};
 use crate::{
     broker::Broker,
     replica::PartitionKey,
     share::{
-        ShareError,
+        ShareError, ShareKey,
         partition::SharePartition,
         settings::{OffsetReset, ShareSettings},
         state::{StateOperation, StateResult},
     },
 };
 
-#[derive(Clone, Debug)]
-pub(super) struct Slot {
-    leader_epoch: i32,
-    /// The persister's job for the latest read or write. The results of other jobs are for a dropped predecessor.
-    job: u64,
-    /// The job that read the state.
-    pub load: u64,
-    /// `None` while the state is being read.
-    pub loaded: Option<SharePartition>,
-    pub dead_letters: Option<Job>,
-}
-
 impl Shares {
-    pub(super) fn loaded_mut(&mut self, group: &str, key: PartitionKey) -> Option<&mut SharePartition> {
-        self.partitions.get_mut(group)?.get_mut(&key)?.loaded.as_mut()
+    pub(super) fn loaded(&self, group: &str, key: PartitionKey) -> Option<&SharePartition> {
+        self.partitions.get(group, key)?.loaded.as_ref()
     }
 
-    /// Starts to load a share-partition, unless it is known.
-    pub(super) fn load(&mut self, ctx: &Ctx, group: &str, key: PartitionKey, leader_epoch: i32) {
-        if !self.partitions.get(group).is_some_and(|slots| slots.contains_key(&key)) {
-            let job = self.persister.submit(
-                ctx,
-                Purpose::Leader,
-                group.to_owned(),
-                vec![(key, StateOperation::Read { leader_epoch })],
-            );
-            self.partitions
-                .entry(group.to_owned())
-                .or_default()
-                .insert(key, Slot { leader_epoch, job, load: job, loaded: None, dead_letters: None });
-        }
+    pub(super) fn loaded_mut(&mut self, group: &str, key: PartitionKey) -> Option<&mut SharePartition> {
+        self.partitions.get_mut(group, key)?.loaded.as_mut()
     }
 
     /// Drops a share-partition, and fails the requests that are waiting for it.
     fn fail(&mut self, group: &str, key: PartitionKey, error: &ShareError) {
-        let slot = self.partitions.get_mut(group).and_then(|slots| slots.remove(&key));
+        let slot = self.partitions.remove(group, key);
         for conn in slot.and_then(|slot| slot.loaded).into_iter().flat_map(SharePartition::into_waiters) {
             self.acknowledged(conn, key, Err(error.clone()));
         }
-        self.pending
-            .values_mut()
-            .filter(|request| request.session.0 == group)
-            .for_each(|request| request.fail_fetch(key, error));
+        self.pending.fail_fetches(group, key, error);
     }
 }
 
 impl Broker {
+    /// Adds a share-partition, and starts to read its state.
+    pub(super) fn load_share_partition(&mut self, ctx: &Ctx, group: &str, key: PartitionKey, leader_epoch: i32) {
+        let read = vec![(key, StateOperation::Read { leader_epoch })];
+        let job = self.shares.persister.submit(ctx, Purpose::Leader, group.to_owned(), read);
+        self.shares.partitions.insert(group, key, leader_epoch, job);
+        self.replicas.watch(key);
+    }
+
     /// Handles the result of a share-partition's read or write.
     pub(super) fn share_state_returned(
         &mut self,
@@ -71,19 +53,15 @@ impl Broker {
         job: u64,
         result: StateResult,
     ) {
-        let slot = self.shares.partitions.get_mut(group).and_then(|slots| slots.get_mut(&key));
+        let slot = self.shares.partitions.get_mut(group, key);
         let Some(slot) = slot.filter(|slot| slot.job == job) else { return };
         let result = result.map_err(for_client);
         let leader_epoch = slot.leader_epoch;
         let Some(partition) = &mut slot.loaded else {
             match result.and_then(|stored| self.restore(ctx, group, key, leader_epoch, stored)) {
-                Ok(loaded) => drop(
-                    self.shares
-                        .partitions
-                        .entry(group.to_owned())
-                        .or_default()
-                        .insert(key, Slot { leader_epoch, job, load: job, loaded: Some(loaded), dead_letters: None }),
-                ),
+                Ok(loaded) => {
+                    self.shares.partitions.get_mut(group, key).expect("it was just found").loaded = Some(loaded);
+                }
                 Err(error) => self.shares.fail(group, key, &error),
             }
             return;
@@ -135,54 +113,62 @@ impl Broker {
 
     /// Drops the share-partitions whose leader epoch has ended, because another leader may have changed their state.
     pub(super) fn drop_deposed_share_partitions(&mut self) {
-        let is_led = |key, slot: &Slot| {
-            self.replicas.find(&self.image, key).is_ok_and(|p| p.check_leader(slot.leader_epoch).is_ok())
-        };
-        let all = self
-            .shares
-            .partitions
-            .iter()
-            .flat_map(|(group, slots)| slots.iter().map(move |(key, slot)| (group, *key, slot)));
-        let deposed: Vec<_> =
-            all.filter(|(_, key, slot)| !is_led(*key, slot)).map(|(group, key, _)| (group.clone(), key)).collect();
-        for (group, key) in deposed {
-            self.shares.fail(&group, key, &ErrorCode::NotLeaderOrFollower.into());
+        for ShareKey { group, partition } in self.shares.partitions.take_unchecked(&mut self.replicas) {
+            let slot = self.shares.partitions.get(&group, partition).expect("it was just listed");
+            let replica = self.replicas.find(&self.image, partition);
+            if replica.and_then(|it| it.check_leader(slot.leader_epoch)).is_err() {
+                self.shares.fail(&group, partition, &ErrorCode::NotLeaderOrFollower.into());
+            }
         }
     }
 
     pub(super) fn expire_share_locks(&mut self, ctx: &mut Ctx) {
-        for (group, slots) in &mut self.shares.partitions {
-            for partition in slots.values_mut().filter_map(|slot| slot.loaded.as_mut()) {
-                if partition.next_expiry().is_some_and(|at| at <= ctx.now.mono) {
-                    ctx.out.because(None);
-                    partition.expire_locks(ctx, &ShareSettings::of(&self.image, &self.config, group));
-                }
+        let now = ctx.now.mono;
+        self.shares.partitions.activate_due(now);
+        let active: Vec<ShareKey> = self.shares.partitions.active().cloned().collect();
+        for ShareKey { group, partition } in active {
+            let Some(share) = self.shares.loaded_mut(&group, partition) else { continue };
+            if share.next_expiry().is_some_and(|at| at <= now) {
+                ctx.out.because(None);
+                share.expire_locks(ctx, &ShareSettings::of(&self.image, &self.config, &group));
             }
         }
     }
 
     /// Releases the records of closed sessions, starts the writes that are due, and drops what no session uses.
     pub(super) fn drive_share_partitions(&mut self, ctx: &mut Ctx) {
-        let Shares { partitions, sessions, closed, persister, .. } = &mut self.shares;
-        for (group, member) in closed.drain(..) {
-            let settings = ShareSettings::of(&self.image, &self.config, &group);
-            let slots = partitions.get_mut(&group).into_iter().flat_map(|slots| slots.values_mut());
-            slots
-                .filter_map(|slot| slot.loaded.as_mut())
-                .for_each(|partition| partition.release_member(ctx, &member, &settings));
+        let mut groups = SortedSet::new();
+        for (group, member) in std::mem::take(&mut self.shares.closed) {
+            self.release_share_member(ctx, &group, &member);
+            groups.insert(group);
         }
-        partitions.retain(|group, slots| {
-            for (key, slot) in &mut *slots {
-                if let Some(write) = slot.loaded.as_mut().and_then(SharePartition::start_write) {
-                    slot.job = persister.submit(ctx, Purpose::Leader, group.clone(), vec![(*key, write)]);
-                }
+
+        let Shares { partitions, sessions, persister, .. } = &mut self.shares;
+        partitions.visit_active(|share, slot| {
+            if let Some(write) = slot.loaded.as_mut().and_then(SharePartition::start_write) {
+                slot.job = persister.submit(ctx, Purpose::Leader, share.group.clone(), vec![(share.partition, write)]);
             }
-            // An empty group's offsets can be reset, so its state must be read again when a member returns.
-            sessions.has_group(group)
-                || slots.values().any(|slot| {
-                    slot.dead_letters.is_some() || slot.loaded.as_ref().is_some_and(SharePartition::is_writing)
-                })
         });
+
+        // An empty group's offsets can be reset, so its state must be read again when a member returns.
+        let is_writing =
+            |slot: &Slot| slot.dead_letters.is_some() || slot.loaded.as_ref().is_some_and(SharePartition::is_writing);
+        groups.extend(partitions.active().map(|share| share.group.clone()));
+        for group in groups {
+            if !sessions.has_group(&group) && !partitions.of_group(&group).any(|(_, slot)| is_writing(slot)) {
+                partitions.remove_group(&group);
+            }
+        }
+    }
+
+    fn release_share_member(&mut self, ctx: &mut Ctx, group: &str, member: &str) {
+        let settings = ShareSettings::of(&self.image, &self.config, group);
+        let slots = self.shares.partitions.of_group(group);
+        let in_use = slots.filter(|(_, slot)| slot.loaded.as_ref().is_some_and(SharePartition::has_records_in_flight));
+        let keys: Vec<PartitionKey> = in_use.map(|(key, _)| *key).collect();
+        for key in keys {
+            self.shares.loaded_mut(group, key).expect("it was just listed").release_member(ctx, member, &settings);
+        }
     }
 }
 

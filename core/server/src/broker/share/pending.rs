@@ -7,6 +7,7 @@ use bytes::Bytes;
 use lab_common::{
     id::{ConnId, NodeId},
     sorted::SortedMap,
+    work,
 };
 use lab_protocol::wire::{
     api::ApiKey,
@@ -19,12 +20,15 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{machine::Ctx, reply::Reply};
 
-use super::{Shares, fetch::FetchPlan};
+use super::{Shares, fetch::FetchPlan, purgatory::Turn};
 use crate::{
     broker::Broker,
     replica::{PartitionKey, leader_endpoints},
     share::{ShareError, messages::grouped, partition::Holder, sessions::SessionKey, settings::ShareSettings},
 };
+
+/// The most pending requests with which debug builds look for a missed wake-up in each poll.
+const CHECKED_REQUESTS_MAX: usize = 8;
 
 #[derive(Clone, Debug)]
 pub(super) struct PendingShare {
@@ -74,7 +78,7 @@ pub(super) fn no_records(key: PartitionKey) -> PartitionData {
 
 impl Shares {
     pub(super) fn acknowledged(&mut self, conn: ConnId, key: PartitionKey, result: Result<(), ShareError>) {
-        if let Some(request) = self.pending.get_mut(&conn) {
+        if let Some(request) = self.pending.wake(conn) {
             request.acknowledgements.insert(key, Some(result));
         }
     }
@@ -82,33 +86,70 @@ impl Shares {
     pub(super) fn end_session_if_final(&mut self, request: &PendingShare) {
         if request.epoch == FINAL_EPOCH {
             self.sessions.close(&request.session);
-            self.closed.push(request.session.clone());
+            self.session_ended(request.session.clone());
         }
+    }
+
+    pub(super) fn session_ended(&mut self, session: SessionKey) {
+        self.pending.wake_group(&session.0, Some(&session.1));
+        self.closed.push(session);
     }
 }
 
 impl Broker {
-    /// Tries each waiting fetch, and responds to the requests that are complete.
+    /// Tries each request that a change may have affected once, and responds to those that are complete.
     pub(super) fn complete_share_requests(&mut self, ctx: &mut Ctx) {
-        // The fetch that has waited longest gets new records first, so that members take turns.
-        let mut waiting: Vec<_> = self
-            .shares
-            .pending
-            .iter()
-            .map(|(conn, request)| (request.fetch.as_ref().map(|plan| plan.since), *conn))
-            .collect();
-        waiting.sort_unstable();
-        for (_, conn) in waiting {
-            let mut request = self.shares.pending.remove(&conn).expect("it was just listed");
+        self.shares.pending.wake_expired(ctx.now.mono);
+        for share in self.shares.partitions.take_changed(&mut self.replicas) {
+            self.wake_next_fetch(&share.group, &[share.partition], None);
+        }
+        work::debug_check(|| self.assert_no_missed_wake_up());
+
+        let mut previous = None;
+        while let Some(turn) = self.shares.pending.next_woken(previous) {
+            previous = Some(turn);
+            let mut request = self.shares.pending.remove(turn.conn).expect("a woken request is pending");
+            let partitions = request.fetch.as_ref().map(|plan| plan.partitions.clone()).unwrap_or_default();
             self.try_share_fetch(ctx, &mut request);
+            self.wake_next_fetch(&request.session.0, &partitions, previous);
+
             if request.fetch.is_some() || request.acknowledgements.values().any(Option::is_none) {
-                self.shares.pending.insert(conn, request);
+                self.shares.pending.park(request);
                 continue;
             }
             self.shares.end_session_if_final(&request);
             match request.reply.api_key {
                 ApiKey::ShareFetch => self.respond_share_fetch(ctx, request),
                 _ => self.respond_share_acknowledge(ctx, request),
+            }
+        }
+    }
+
+    /// Wakes the next fetch of each of a group's share-partitions that is not idle. Fetches are woken one at a time,
+    /// because the first often leaves nothing for the others.
+    fn wake_next_fetch(&mut self, group: &str, partitions: &[PartitionKey], after: Option<Turn>) {
+        let mut settings = None;
+        for &key in partitions {
+            let Some(next) = self.shares.pending.next_waiting(group, key, after) else { continue };
+            let settings = settings.get_or_insert_with(|| ShareSettings::of(&self.image, &self.config, group));
+            if !self.is_share_idle(group, key, settings) {
+                self.shares.pending.wake(next.conn);
+            }
+        }
+    }
+
+    /// Checks that no fetch could acquire records, if none has been woken.
+    fn assert_no_missed_wake_up(&self) {
+        let pending = &self.shares.pending;
+        if pending.requests().len() > CHECKED_REQUESTS_MAX || pending.next_woken(None).is_some() {
+            return;
+        }
+        for request in pending.requests() {
+            let Some(plan) = request.fetch.as_ref().filter(|plan| plan.takes_any_record()) else { continue };
+            let group = &request.session.0;
+            let settings = ShareSettings::of(&self.image, &self.config, group);
+            for &key in &plan.partitions {
+                assert!(self.is_share_idle(group, key, &settings), "{key:?} did not wake {:?}", request.session);
             }
         }
     }
