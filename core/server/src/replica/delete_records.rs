@@ -127,7 +127,8 @@ impl ReplicaManager {
             return;
         }
         let low = self.low_watermark(image, key);
-        let done = self.purgatory.decide_deletions(|waiting, response| {
+        let ids = self.purgatory.waiting_for_deletion(key);
+        let done = self.purgatory.decide_some_deletions(ids, |waiting, response| {
             let reached = low.is_err() || low.is_ok_and(|low| low >= waiting.required_offset);
             let decided = waiting.key == key && reached;
             if decided {

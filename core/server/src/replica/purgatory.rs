@@ -85,9 +85,11 @@ pub struct Purgatory {
     last_id: u64,
     produces: SortedMap<u64, ParkedProduce>,
     fetches: SortedMap<u64, ParkedFetch>,
-    /// The delayed DeleteRecords requests, by request id. They are rare, so a partition change scans all of them
-    /// instead of using an index.
     deletions: SortedMap<u64, ParkedDeletion>,
+    /// The delayed DeleteRecords requests, as (partition that it waits for, request id).
+    until_deleted: SortedSet<(PartitionKey, u64)>,
+    /// The ids of the delayed fetches that read from remote storage.
+    until_remote_read: SortedSet<u64>,
     deadlines: SortedSet<(Time, u64)>,
     by_conn: SortedMap<ConnId, u64>,
     /// The delayed Produce requests, sorted by (partition, required high watermark, request id). The order makes it
@@ -116,6 +118,9 @@ impl Purgatory {
         if parked.plan.session.incremental {
             self.by_session.insert(parked.plan.session.id, id);
         }
+        if parked.plan.remote_reads.is_some() {
+            self.until_remote_read.insert(id);
+        }
         self.fetches.insert(id, parked);
     }
 
@@ -132,6 +137,7 @@ impl Purgatory {
 
     pub fn park_deletion(&mut self, parked: ParkedDeletion) {
         let id = self.admit(parked.reply.conn, parked.deadline);
+        self.until_deleted.extend(parked.waiting.iter().map(|waiting| (waiting.key, id)));
         self.deletions.insert(id, parked);
     }
 
@@ -195,17 +201,43 @@ impl Purgatory {
     /// `decide` must write its result into the response and return true.
     pub fn decide_deletions(
         &mut self,
+        decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
+    ) -> Vec<ParkedDeletion> {
+        self.decide_some_deletions(self.deletions.keys().copied().collect(), decide)
+    }
+
+    /// Returns the ids of the delayed DeleteRecords requests that wait for partition `key`, oldest first.
+    pub(super) fn waiting_for_deletion(&self, key: PartitionKey) -> Vec<u64> {
+        self.until_deleted.range((key, 0)..=(key, u64::MAX)).map(|(_, id)| *id).collect()
+    }
+
+    /// Like [`Self::decide_deletions`], for the requests with the given `ids`.
+    pub(super) fn decide_some_deletions(
+        &mut self,
+        ids: Vec<u64>,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
     ) -> Vec<ParkedDeletion> {
-        for ParkedDeletion { waiting, response, .. } in self.deletions.values_mut() {
-            waiting.retain(|w| !decide(w, response));
+        let mut done = Vec::new();
+        for id in ids {
+            let ParkedDeletion { waiting, response, .. } = self.deletions.get_mut(&id).expect("it was just listed");
+            let decided: Vec<_> = waiting.extract_if(.., |it| decide(it, response)).collect();
+            for WaitingDeletion { key, .. } in decided {
+                if !waiting.iter().any(|other| other.key == key) {
+                    self.until_deleted.remove(&(key, id));
+                }
+            }
+            if waiting.is_empty() {
+                done.extend(self.take_deletion(id));
+            }
         }
-        let done: Vec<u64> = self.deletions.iter().filter(|(_, p)| p.waiting.is_empty()).map(|(&id, _)| id).collect();
-        done.into_iter().filter_map(|id| self.take_deletion(id)).collect()
+        done
     }
 
     fn take_deletion(&mut self, id: u64) -> Option<ParkedDeletion> {
         let parked = self.deletions.remove(&id)?;
+        for waiting in &parked.waiting {
+            self.until_deleted.remove(&(waiting.key, id));
+        }
         self.deadlines.remove(&(parked.deadline, id));
         self.by_conn.remove(&parked.reply.conn);
         Some(parked)
@@ -221,13 +253,16 @@ impl Purgatory {
         self.fetches.get(&id)
     }
 
-    /// Returns the ids of the delayed fetches that `is_it` selects, oldest first.
-    pub(super) fn fetches_where(&self, is_it: &dyn Fn(&FetchPlan) -> bool) -> Vec<u64> {
-        self.fetches.iter().filter(|(_, parked)| is_it(&parked.plan)).map(|(id, _)| *id).collect()
+    /// Returns the ids of the delayed remote fetches that `is_it` selects, oldest first.
+    pub(super) fn remote_fetches_where(&self, is_it: &dyn Fn(&FetchPlan) -> bool) -> Vec<u64> {
+        self.until_remote_read.iter().copied().filter(|id| is_it(&self.fetches[id].plan)).collect()
     }
 
     pub fn take_fetch(&mut self, id: u64) -> Option<ParkedFetch> {
         let parked = self.fetches.remove(&id)?;
+        if parked.plan.remote_reads.is_some() {
+            self.until_remote_read.remove(&id);
+        }
         self.deadlines.remove(&(parked.deadline, id));
         self.by_conn.remove(&parked.reply.conn);
         for (key, _) in parked.plan.keys() {

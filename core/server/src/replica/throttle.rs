@@ -116,6 +116,11 @@ impl ReplicationQuota {
         }
     }
 
+    /// Returns the topics that have throttled replicas.
+    pub(super) fn topics(&self) -> impl Iterator<Item = Uuid> {
+        self.topics.keys().copied()
+    }
+
     pub(super) fn is_throttled(&self, key: PartitionKey) -> bool {
         self.topics.get(&key.topic_id).is_some_and(|throttled| match throttled {
             Throttled::All => true,

@@ -133,7 +133,7 @@ impl ReplicaManager {
     pub(crate) fn resume_remote_fetches(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let Some(remote) = &self.remote else { return };
         let is_settled = |plan: &FetchPlan| plan.remote_reads.as_ref().is_some_and(|it| remote.cache.is_settled(it));
-        for id in self.purgatory.fetches_where(&is_settled) {
+        for id in self.purgatory.remote_fetches_where(&is_settled) {
             if let Some(parked) = self.purgatory.take_fetch(id) {
                 ctx.out.because(parked.reply.cause);
                 self.complete_parked_fetch(ctx, image, parked);

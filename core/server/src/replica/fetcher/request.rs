@@ -63,9 +63,14 @@ impl ReplicaManager {
     /// Decides which partitions the follower's replication throttle keeps out of the next request to `leader`.
     fn throttle_fetch(&mut self, now: Time, leader: NodeId) {
         let is_exceeded = self.follower_quota.measure(now);
-        let followed = self.fetchers.get(&leader).filter(|_| is_exceeded).into_iter().flat_map(|f| f.followed.keys());
-        let throttled: SortedSet<PartitionKey> =
-            followed.copied().filter(|&key| self.may_follower_throttle(key)).collect();
+        let mut throttled = SortedSet::new();
+        if is_exceeded && let Some(fetcher) = self.fetchers.get(&leader) {
+            for topic_id in self.follower_quota.topics() {
+                let key = |partition| PartitionKey { topic_id, partition };
+                let followed = fetcher.followed.range(key(i32::MIN)..=key(i32::MAX)).map(|(key, _)| *key);
+                throttled.extend(followed.filter(|&key| self.may_follower_throttle(key)));
+            }
+        }
         if let Some(fetcher) = self.fetchers.get_mut(&leader) {
             fetcher.changed.extend(throttled.difference(&fetcher.throttled));
             fetcher.changed.extend(fetcher.throttled.difference(&throttled));

@@ -27,6 +27,8 @@ pub(super) struct Session {
     pub(super) next_epoch: i32,
     pub(super) by_id: bool,
     pub(super) last_used: Time,
+    /// The time under which `Sessions::by_use` lists the session.
+    pub(super) listed_at: Time,
     asker: Requester,
     /// The state for which the idle partitions were authorized, if the broker has an authorizer.
     authorized_for: Option<AuthorizedFor>,
@@ -56,6 +58,7 @@ impl Session {
             next_epoch: 1,
             by_id,
             last_used: now,
+            listed_at: now,
             asker,
             authorized_for: None,
             order: SortedMap::new(),

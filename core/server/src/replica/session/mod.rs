@@ -72,6 +72,8 @@ pub(crate) struct AuthorizedFor {
 pub struct Sessions {
     rng: fastrand::Rng,
     sessions: SortedMap<i32, Session>,
+    /// The sessions by the time of some earlier use. Only an eviction updates the times, so that a fetch need not.
+    by_use: SortedSet<(Time, i32)>,
     /// The partitions that fetch sessions skip because the fetcher has caught up, as (partition, session id). When a
     /// partition changes, this finds the sessions that must read it again.
     resting: SortedSet<(PartitionKey, i32)>,
@@ -94,6 +96,7 @@ impl Sessions {
         Self {
             rng: fastrand::Rng::with_seed(seed),
             sessions: SortedMap::new(),
+            by_use: SortedSet::new(),
             resting: SortedSet::new(),
             level: Vec::new(),
         }
@@ -235,6 +238,7 @@ impl Sessions {
 
     pub fn close(&mut self, id: i32) {
         if let Some(session) = self.sessions.remove(&id) {
+            self.by_use.remove(&(session.listed_at, id));
             session.idle_keys().for_each(|key| self.record_wake(key, id, session.follower(), session.last_used));
         }
     }
@@ -262,11 +266,8 @@ impl Sessions {
     /// means no session.
     fn create(&mut self, partitions: &[PlannedPartition], asker: Requester, by_id: bool, now: Time) -> i32 {
         if self.sessions.len() >= SLOTS {
-            let oldest = self.sessions.iter().min_by_key(|(_, s)| s.last_used).map(|(&id, s)| (id, s.last_used));
-            match oldest {
-                Some((id, used)) if now.ms_since(used) > EVICTION_MS => self.close(id),
-                _ => return 0,
-            }
+            let Some(id) = self.next_to_evict(now) else { return 0 };
+            self.close(id);
         }
         let id = loop {
             let id = self.rng.i32(1..);
@@ -279,7 +280,22 @@ impl Sessions {
             session.put(planned.clone());
         }
         self.sessions.insert(id, session);
+        self.by_use.insert((now, id));
         id
+    }
+
+    /// Returns the least recently used session, if it has been unused for long enough.
+    fn next_to_evict(&mut self, now: Time) -> Option<i32> {
+        loop {
+            let &(listed_at, id) = self.by_use.first().filter(|(at, _)| now.ms_since(*at) > EVICTION_MS)?;
+            let session = self.sessions.get_mut(&id).expect("a listed session exists");
+            if session.last_used == listed_at {
+                return Some(id);
+            }
+            session.listed_at = session.last_used;
+            self.by_use.pop_first();
+            self.by_use.insert((session.listed_at, id));
+        }
     }
 }
 
