@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use lab_common::{
     id::{ConnId, EventId, NodeId},
-    sorted::SortedMap,
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::api::Request;
 
@@ -38,6 +38,9 @@ pub struct Connections<C> {
     /// The connections that have started a request (in `next_frame`) since `mute_busy` last ran. `mute_busy` stops
     /// reading from those whose response has not been sent yet.
     begun: Vec<ConnId>,
+    /// The connections by the time of some earlier activity. Only [`Self::sort_by_activity`] updates the times, so that
+    /// a request need not.
+    by_activity: SortedSet<(Time, ConnId)>,
     quotas: Quotas,
     /// New connections that the connection limits have not admitted yet, by listener and oldest first. Nothing is read
     /// from them while they wait. No queue is empty.
@@ -52,6 +55,8 @@ pub struct Connection<C> {
     pub node: Option<NodeId>,
     pub client: C,
     last_active: Time,
+    /// The time under which `by_activity` lists the connection.
+    listed_at: Time,
     /// Whether the connection's next request must wait, because an earlier request has not completed or the connection
     /// has not been admitted yet.
     busy: bool,
@@ -184,6 +189,7 @@ impl<C: Default> Connections<C> {
             node: None,
             client: C::default(),
             last_active: now,
+            listed_at: now,
             busy: false,
             muted: false,
             admitted: false,
@@ -191,11 +197,13 @@ impl<C: Default> Connections<C> {
             waiting_bytes: 0,
             charged_bytes: None,
         };
+        self.by_activity.insert((now, conn));
         self.conns.entry(conn).or_insert(connection)
     }
 
     pub fn closed(&mut self, conn: ConnId) {
         let Some(c) = self.conns.remove(&conn) else { return };
+        self.by_activity.remove(&(c.listed_at, conn));
         self.throttling.muted.remove(&(c.throttled_until, conn));
         if c.admitted {
             self.quotas.remove(&c.session.listener, &c.peer);
@@ -340,15 +348,39 @@ impl<C: Default> Connections<C> {
         }
     }
 
+    /// Moves the connections that have been active away from the front of the order, where [`Self::idle`] and
+    /// [`Self::idle_deadline`] would have to pass over them each time. Their results stay the same.
+    pub fn sort_by_activity(&mut self) {
+        while let Some(&(listed_at, conn)) = self.by_activity.first() {
+            let c = self.conns.get_mut(&conn).expect("a listed connection is open");
+            if c.last_active == listed_at {
+                return;
+            }
+            c.listed_at = c.last_active;
+            self.by_activity.pop_first();
+            self.by_activity.insert((c.listed_at, conn));
+        }
+    }
+
     /// Returns the connections that have had no traffic for `idle_ms`, even if a request is still waiting on them
     /// (`connections.max.idle.ms`; Kafka: `Selector.IdleExpiryManager`).
     pub fn idle(&self, now: Time, idle_ms: u64) -> Vec<ConnId> {
-        self.conns.iter().filter(|(_, c)| now.ms_since(c.last_active) >= idle_ms).map(|(&id, _)| id).collect()
+        let is_idle = |since| now.ms_since(since) >= idle_ms;
+        let listed = self.by_activity.iter().take_while(|(at, _)| is_idle(*at)).map(|(_, conn)| *conn);
+        let idle: SortedSet<ConnId> = listed.filter(|conn| is_idle(self.conns[conn].last_active)).collect();
+        idle.into_iter().collect()
     }
 
     /// Returns the time at which the least recently active connection will have been idle for `idle_ms`, which is when
     /// to check for idle connections again. With no connections, returns `idle_ms` after `now`.
     pub fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
-        self.conns.values().map(|c| c.last_active).min().unwrap_or(now).plus_ms(idle_ms.max(1))
+        let mut earliest = None;
+        for (listed_at, conn) in &self.by_activity {
+            if earliest.is_some_and(|earliest| earliest <= *listed_at) {
+                break;
+            }
+            earliest = Some(self.conns[conn].last_active.min(earliest.unwrap_or(Time::MAX)));
+        }
+        earliest.unwrap_or(now).plus_ms(idle_ms.max(1))
     }
 }

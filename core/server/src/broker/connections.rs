@@ -43,6 +43,7 @@ impl Component for ConnectionsComponent {
             for conn in broker.conns.idle(now, idle_ms) {
                 broker.close(ctx, conn);
             }
+            broker.conns.sort_by_activity();
             broker.next_idle_check = broker.conns.idle_deadline(now, idle_ms).min(now.plus_ms(IDLE_CHECK_MS));
         }
     }
