@@ -3,10 +3,11 @@
 //!
 //! A broker has four channels, so that a heartbeat never waits behind a request such as CreateTopics.
 
-use std::collections::VecDeque;
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, Endpoint, EventId, NodeId};
+use lab_common::{
+    id::{ConnId, Endpoint, EventId, NodeId},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     config::NodeConfig,
     wire::{api::Request, frame::parse_response},
@@ -26,13 +27,18 @@ pub struct ControllerChannel<P> {
     /// The controller that this channel last connected to, or -1 before the first connection.
     node: NodeId,
     not_before: Time,
-    waiting: VecDeque<ControllerRequest<P>>,
+    /// The queued requests by their number. A retried request is the oldest, and so returns to the front.
+    waiting: SortedMap<u64, ControllerRequest<P>>,
+    /// The deadlines and numbers of the queued requests.
+    deadlines: SortedSet<(Time, u64)>,
+    last_number: u64,
 }
 
 /// A request to the controller. `purpose` is the context that the caller needs to handle the response.
 #[derive(Clone, Debug)]
 pub struct ControllerRequest<P> {
     pub purpose: P,
+    number: u64,
     request: ClientRequest,
     /// The time at which the request expires. If `None`, the request is retried until a response arrives.
     deadline: Option<Time>,
@@ -72,18 +78,49 @@ impl<P: Clone> ControllerChannel<P> {
             ),
             node: NodeId(-1),
             not_before: Time::ZERO,
-            waiting: VecDeque::new(),
+            waiting: SortedMap::new(),
+            deadlines: SortedSet::new(),
+            last_number: 0,
         }
     }
 
     pub fn send<R: Request>(&mut self, ctx: &Ctx, request: &R, purpose: P, deadline: Option<Time>) {
         let request = self.network.new_request(assumed_version::<R>(), request);
-        self.enqueue(ctx, request, purpose, deadline);
+        self.last_number += 1;
+        self.enqueue(ControllerRequest {
+            purpose,
+            number: self.last_number,
+            request,
+            deadline,
+            cause: ctx.out.cause(),
+        });
     }
 
-    fn enqueue(&mut self, ctx: &Ctx, request: ClientRequest, purpose: P, deadline: Option<Time>) {
-        let cause = ctx.out.cause();
-        self.waiting.push_back(ControllerRequest { purpose, request, deadline, cause });
+    fn enqueue(&mut self, request: ControllerRequest<P>) {
+        if let Some(deadline) = request.deadline {
+            self.deadlines.insert((deadline, request.number));
+        }
+        self.waiting.insert(request.number, request);
+    }
+
+    fn dequeue(&mut self, number: u64) -> ControllerRequest<P> {
+        let request = self.waiting.remove(&number).expect("the request is queued");
+        if let Some(deadline) = request.deadline {
+            self.deadlines.remove(&(deadline, number));
+        }
+        request
+    }
+
+    /// Removes the queued requests whose deadline has passed, and returns their purposes in the order of the queue.
+    fn take_expired(&mut self, now: Time) -> Vec<P> {
+        let mut purposes = Vec::new();
+        if self.deadlines.first().is_some_and(|(at, _)| *at <= now) {
+            let expired: SortedSet<u64> = self.deadlines.range(..=(now, u64::MAX)).map(|(_, number)| *number).collect();
+            for number in expired {
+                purposes.push(self.dequeue(number).purpose);
+            }
+        }
+        purposes
     }
 
     /// Whether no request is queued or in flight.
@@ -114,7 +151,7 @@ impl<P: Clone> ControllerChannel<P> {
                     completed = Some(ControllerResponse { question, version, frame });
                 }
                 // Retry the lost request before any other.
-                NetworkEvent::Lost { tag, .. } => self.waiting.push_front(tag),
+                NetworkEvent::Lost { tag, .. } => self.enqueue(tag),
                 NetworkEvent::Disconnected { .. } => self.not_before = now.plus_ms(BACKOFF_MS),
             }
         }
@@ -129,7 +166,7 @@ impl<P: Clone> ControllerChannel<P> {
     /// Queues the request in `question` again, ahead of all others, and disconnects so that it is sent on a new
     /// connection. Call it after a NOT_CONTROLLER or malformed response.
     pub fn retry(&mut self, ctx: &mut Ctx, question: ControllerRequest<P>) {
-        self.waiting.push_front(question);
+        self.enqueue(question);
         self.disconnect(ctx);
     }
 
@@ -146,20 +183,14 @@ impl<P: Clone> ControllerChannel<P> {
         if controller.is_some_and(|(id, _)| *id != self.node) || self.in_flight().is_some_and(is_over) {
             self.disconnect(ctx);
         }
-        let mut given_up = Vec::new();
-        self.waiting.retain(|q| {
-            let over = is_over(q);
-            if over {
-                given_up.push(q.purpose.clone());
-            }
-            !over
-        });
+        let given_up = self.take_expired(now);
 
         if self.waiting.is_empty() || self.network.is_busy(self.node) || now < self.not_before {
             return given_up;
         }
         if self.network.is_ready(self.node) {
-            let question = self.waiting.pop_front().expect("the queue is not empty");
+            let (&number, _) = self.waiting.first_key_value().expect("the queue is not empty");
+            let question = self.dequeue(number);
             ctx.out.because(question.cause);
             self.network.send_request(ctx, self.node, question.request.clone(), question);
         } else {
@@ -174,9 +205,10 @@ impl<P: Clone> ControllerChannel<P> {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        let over = self.waiting.iter().chain(self.in_flight()).filter_map(|q| q.deadline).min();
+        let queued = self.deadlines.first().map(|(at, _)| *at);
+        let in_flight = self.in_flight().and_then(|request| request.deadline);
         let is_down = !self.waiting.is_empty() && !self.network.is_connected(self.node);
         let backoff = (is_down && self.not_before > Time::ZERO).then_some(self.not_before);
-        [self.network.deadline(), over, backoff].into_iter().flatten().min()
+        [self.network.deadline(), queued, in_flight, backoff].into_iter().flatten().min()
     }
 }

@@ -76,6 +76,7 @@ pub struct Verification {
 #[derive(Clone, Debug)]
 pub struct Verifier {
     channel: BrokerChannel<Verification>,
+    /// The retries. All have the same delay, so they are in the order of their times.
     later: Vec<(Time, ProducePlan, u32)>,
 }
 
@@ -93,7 +94,7 @@ impl Verifier {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        let later = self.later.iter().map(|&(at, ..)| at);
+        let later = self.later.first().map(|&(at, ..)| at);
         self.channel.deadline().into_iter().chain(later).min()
     }
 }
@@ -162,11 +163,10 @@ impl Broker {
     /// resumes each Produce or TxnOffsetCommit request whose verification has succeeded or failed.
     pub(super) fn drive_verifier(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
-        if self.transactions.verifier.later.iter().any(|&(at, ..)| at <= now) {
-            let (due, later) =
-                std::mem::take(&mut self.transactions.verifier.later).into_iter().partition(|&(at, ..)| at <= now);
-            self.transactions.verifier.later = later;
-            let due: Vec<(Time, ProducePlan, u32)> = due;
+        let later = &mut self.transactions.verifier.later;
+        let due_count = later.partition_point(|&(at, ..)| at <= now);
+        if due_count > 0 {
+            let due: Vec<_> = later.drain(..due_count).collect();
             for (_, plan, retries) in due {
                 // Start over, because appends in the meantime may have invalidated the guards.
                 ctx.out.because(plan.reply.cause);
@@ -290,8 +290,13 @@ fn newest(items: &[Verification]) -> SortedMap<String, Producer> {
 /// request has one entry per transactional ID. If that ID's items have different producer epochs, only those with the
 /// newest are included.
 fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
+    let mut by_id: SortedMap<&str, Vec<&Verification>> = SortedMap::new();
+    for item in items {
+        by_id.entry(&item.transactional_id).or_default().push(item);
+    }
+
     let transactions = newest(items).into_iter().map(|(transactional_id, producer)| {
-        let of_it = items.iter().filter(|item| item.transactional_id == transactional_id && item.producer == producer);
+        let of_it = by_id[transactional_id.as_str()].iter().filter(|item| item.producer == producer);
         let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
         let mut verify_only = true;
         for item in of_it {

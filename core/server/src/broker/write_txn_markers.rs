@@ -203,8 +203,9 @@ impl Broker {
 /// Builds a WriteTxnMarkers response from the result of each marker write, grouped by producer and topic.
 fn response(parts: Vec<Part>) -> WriteTxnMarkersResponse {
     let mut markers: Vec<WritableTxnMarkerResult> = Vec::new();
+    let mut places = SortedMap::new();
     for Part { producer_id, partition: TopicPartition { topic, partition }, error } in parts {
-        let at = markers.iter().position(|marker| marker.producer_id == producer_id).unwrap_or_else(|| {
+        let at = *places.entry(producer_id).or_insert_with(|| {
             markers.push(WritableTxnMarkerResult { producer_id, topics: Vec::new() });
             markers.len() - 1
         });
