@@ -1,5 +1,12 @@
-//! Checks that an idle broker's work barely grows with its partition count. The test counts replica accesses
-//! (`lab_core::replica::partitions`) instead of measuring time.
+//! Checks that a broker's work follows what has changed, and not the size of its state. The tests count replica
+//! accesses (`lab_core::replica::partitions`) or units of work (`lab_common::work`) instead of measuring time.
+
+#[path = "many/cluster.rs"]
+mod cluster;
+#[path = "many/components.rs"]
+mod components;
+#[path = "many/shares.rs"]
+mod shares;
 
 use lab_core::{
     machine::Time,
