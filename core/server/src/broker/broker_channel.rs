@@ -27,6 +27,8 @@ pub struct BrokerChannel<T> {
     listener: String,
     waiting: SortedMap<NodeId, Vec<T>>,
     responses: Vec<BrokerResponse<T>>,
+    /// Whether the channel is known to have no queued item and no timer. It is polled several times for each input.
+    is_quiescent: bool,
 }
 
 /// The outcome of a request that this broker sent to another broker or to itself. It holds the queued items from which
@@ -61,16 +63,18 @@ impl<T> BrokerChannel<T> {
         let network =
             crate::security::log_in_to_brokers(NetworkClient::new(settings, fastrand::Rng::with_seed(0)), config);
         let listener = config.inter_broker_listener_name.clone();
-        Self { network, listener, waiting: SortedMap::new(), responses: Vec::new() }
+        Self { network, listener, waiting: SortedMap::new(), responses: Vec::new(), is_quiescent: true }
     }
 
     pub fn enqueue(&mut self, node: NodeId, item: T) {
+        self.is_quiescent = false;
         self.waiting.entry(node).or_default().push(item);
     }
 
     /// Handles a network event, such as a received response, if the event is for one of this channel's connections.
     /// Ignores any other input.
     pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
+        self.is_quiescent = false;
         self.network.handle(ctx, input);
         self.take_events();
     }
@@ -118,6 +122,9 @@ impl<T> BrokerChannel<T> {
         image: &MetadataImage,
         send: impl Fn(&mut NetworkClient<Vec<T>>, &mut Ctx, NodeId, Vec<T>) -> Vec<T>,
     ) {
+        if self.is_quiescent {
+            return;
+        }
         self.network.expire(ctx);
         self.take_events();
         let nodes: Vec<NodeId> = self.waiting.keys().copied().collect();
@@ -138,6 +145,7 @@ impl<T> BrokerChannel<T> {
                 }
             }
         }
+        self.is_quiescent = self.waiting.is_empty() && self.network.deadline().is_none();
     }
 
     pub fn take_responses(&mut self) -> Vec<BrokerResponse<T>> {
@@ -145,6 +153,9 @@ impl<T> BrokerChannel<T> {
     }
 
     pub fn deadline(&self) -> Option<Time> {
+        if self.is_quiescent {
+            return None;
+        }
         let unconnected = self.waiting.keys().filter(|&&node| !self.network.is_connected(node));
         unconnected.map(|&node| self.network.retry_at(node)).chain(self.network.deadline()).min()
     }

@@ -125,6 +125,9 @@ impl Broker {
     pub(super) fn expire_share_locks(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         self.shares.partitions.activate_due(now);
+        if !self.shares.partitions.has_active() {
+            return;
+        }
         let active: Vec<ShareKey> = self.shares.partitions.active().cloned().collect();
         for ShareKey { group, partition } in active {
             let Some(share) = self.shares.loaded_mut(&group, partition) else { continue };
@@ -137,6 +140,9 @@ impl Broker {
 
     /// Releases the records of closed sessions, starts the writes that are due, and drops what no session uses.
     pub(super) fn drive_share_partitions(&mut self, ctx: &mut Ctx) {
+        if self.shares.closed.is_empty() && !self.shares.partitions.has_active() {
+            return;
+        }
         let mut groups = SortedSet::new();
         for (group, member) in std::mem::take(&mut self.shares.closed) {
             self.release_share_member(ctx, &group, &member);

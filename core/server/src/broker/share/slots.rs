@@ -105,6 +105,10 @@ impl Slots {
         self.by_group.remove(group);
     }
 
+    pub fn has_active(&self) -> bool {
+        !self.active.is_empty()
+    }
+
     /// Returns the keys of the active share-partitions, including those that have been removed.
     pub fn active(&self) -> impl Iterator<Item = &ShareKey> {
         self.active.iter()
