@@ -169,7 +169,10 @@ impl Inspection {
         let was_filled = |gap: &Range<i64>| self.known_offsets.iter().any(|it| gap.contains(it));
         // After a crash, the log's size is unknown, and a compaction may have been in progress.
         let is_lost = |gap: &Range<i64>| match self.size {
-            Some(_) => has_shrunk && (was_filled(gap) || gap.end > self.cleaned_to),
+            Some(_) if has_shrunk => was_filled(gap) || gap.end > self.cleaned_to,
+            // An older copy of a compacted segment can have any size. With the same size, its index may be the older
+            // file instead, but the cleaner never removes the last batch of its range (`Cleaner.cleanInto`).
+            Some(size) => was_filled(gap) && (size < log.size() || gap.end == self.cleaned_to),
             None => was_filled(gap),
         };
         let mut gaps: Vec<_> = log.gaps().filter(is_lost).collect();

@@ -252,3 +252,20 @@ fn a_smaller_size_shows_a_lost_segment_but_makes_no_hole_of_a_compacted_range() 
     disk.damage(&format!("{DIR}/leader-epoch-checkpoint"), None);
     assert_eq!(holes_with(disk, 0), [(0, 6), (9, 12)]);
 }
+
+#[test]
+fn an_older_copy_of_a_compacted_segment_leaves_a_hole_although_the_log_has_not_shrunk() {
+    // The segment ends at offset 2, and its time index at 5.
+    let mut disk = written(LogConfig { segment_bytes: 2 * config().segment_bytes, ..config() }, (0..9).map(batch));
+    let path = files::path(DIR, 0, files::LOG);
+    disk.damage(&path, Some(&plain().read(&path).unwrap()));
+
+    let holes_with = |batches_at_shutdown: u64, cleaned_to| {
+        let from = OpenFrom { clean_shutdown: true, topic_id: Some(TOPIC), ..OpenFrom::default() };
+        let mut inspection = Inspection::new(Some(9), Some(batches_at_shutdown * batch(0).len() as u64), cleaned_to);
+        holes(&inspection.open(&mut disk.clone(), DIR, config(), from, &mut 0).unwrap().0)
+    };
+    assert_eq!(holes_with(5, 9), [(3, 6)], "the log has grown");
+    assert_eq!(holes_with(6, 6), [(3, 6)], "the cleaner's last batch is missing");
+    assert_eq!(holes_with(6, 9), [], "compaction and an older index explain the gap");
+}
