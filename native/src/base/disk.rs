@@ -3,6 +3,7 @@
 
 mod mounts;
 mod reserve;
+mod sync;
 
 use std::{
     cell::{Cell, RefCell},
@@ -16,7 +17,9 @@ use std::{
 
 use bytes::Bytes;
 use lab_common::sorted::SortedMap;
-use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget, mount_of};
+use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, mount_of};
+
+pub use sync::SyncHandle;
 
 /// The upper limit on the file descriptors that one disk keeps open, however high the process's own limit is. Each
 /// descriptor costs kernel memory, and reopening a file is cheap.
@@ -24,8 +27,6 @@ const MAX_OPEN_FILES: usize = 4000;
 /// The lower limit on the number of file descriptors that one disk may keep open. With fewer, files would be reopened
 /// constantly.
 const MIN_OPEN_FILES: usize = 16;
-/// The number of attempts, 10 ms apart, to open a file while the process is out of descriptors.
-const OPEN_ATTEMPTS: u32 = 1000;
 
 /// The implementation of `Disk` that stores real files under one root directory. All paths are relative to that
 /// directory.
@@ -66,36 +67,6 @@ struct OpenFile {
     users: u32,
 }
 
-/// A pending fsync that can run on any thread.
-#[derive(Debug)]
-pub struct SyncHandle(SyncWork);
-
-#[derive(Debug)]
-enum SyncWork {
-    File(Arc<File>),
-    Path(PathBuf),
-    Failed(DiskError),
-}
-
-impl SyncHandle {
-    /// Performs the fsync, and blocks until the file or directory entry is durable.
-    pub fn run(self) -> DiskResult<()> {
-        match self.0 {
-            SyncWork::File(file) => file.sync_data().map_err(disk_error),
-            SyncWork::Path(path) => {
-                match open_with_retry(&path) {
-                    Ok(file) => file.sync_all().map_err(disk_error)?,
-                    // The file was renamed or removed. Syncing the directory makes that durable.
-                    Err(error) if error.kind() == ErrorKind::NotFound => {}
-                    Err(error) => return Err(disk_error(error)),
-                }
-                sync_directory(&path).map_err(disk_error)
-            }
-            SyncWork::Failed(error) => Err(error),
-        }
-    }
-}
-
 impl FileDisk {
     /// Creates a `FileDisk` that keeps its files in the directory `root`. Creates that directory if necessary.
     pub fn new(root: impl Into<PathBuf>) -> DiskResult<Self> {
@@ -120,16 +91,6 @@ impl FileDisk {
 
     pub fn root(&self) -> &Path {
         &self.root
-    }
-
-    /// Returns a handle that fsyncs `target` when it is run. The fsync blocks, so run the handle on another thread. The
-    /// driver uses this to perform a state machine's [`lab_runtime::machine::Output::Sync`] request.
-    pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
-        let work = match target {
-            SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),
-            SyncTarget::Path(path) => self.path(path).map(SyncWork::Path),
-        };
-        SyncHandle(work.unwrap_or_else(SyncWork::Failed))
     }
 
     /// Returns the open file that contains the byte range `slice`, for a zero-copy send. Returns `None` if the file is
@@ -539,30 +500,10 @@ fn write_all(file: &File, position: u64, parts: &[&[u8]]) -> io::Result<u64> {
     Ok(written)
 }
 
-/// Fsyncs the parent directory of `path`, so that the file's creation, renaming or removal is durable.
-fn sync_directory(path: &Path) -> io::Result<()> {
-    match open_with_retry(path.parent().unwrap_or(Path::new("."))) {
-        Ok(dir) => dir.sync_all(),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(error),
-    }
-}
-
 /// Whether `error` means that the process or the system has reached its limit of open files.
 fn lacks_descriptors(error: &io::Error) -> bool {
     let codes = [rustix::io::Errno::MFILE, rustix::io::Errno::NFILE].map(|errno| errno.raw_os_error());
     error.raw_os_error().is_some_and(|code| codes.contains(&code))
-}
-
-/// Opens a file, retrying while descriptors are exhausted. Blocks, so call it only on a thread that may wait.
-fn open_with_retry(path: &Path) -> io::Result<File> {
-    for _ in 0..OPEN_ATTEMPTS {
-        match File::open(path) {
-            Err(error) if lacks_descriptors(&error) => std::thread::sleep(Duration::from_millis(10)),
-            opened => return opened,
-        }
-    }
-    File::open(path)
 }
 
 /// Returns the number of file descriptors that a disk may keep open. It is half the process limit, clamped between

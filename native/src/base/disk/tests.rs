@@ -5,7 +5,7 @@ mod skip;
 
 use lab_protocol::wire::batch::BatchBuilder;
 use lab_storage::{
-    disk::suite,
+    disk::{SyncTarget, suite},
     log::{Log, LogConfig},
 };
 
