@@ -7,20 +7,37 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use bytes::Bytes;
 use lab_browse::records::{ExportFormat, State};
 use lab_client::client::FetchedRecord;
 use lab_common::id::TopicPartition;
-use lab_protocol::wire::batch::{Batch, ControlType};
+use lab_protocol::wire::batch::{Batch, BatchHeader, ControlType};
 
-use super::print;
+use super::{print, segment_reader::SegmentReader};
 use crate::{
     base::failure::{Failure, Outcome, While},
     client::records::{Decoder, Record, lines},
 };
 
-/// The outcome that each transaction marker gives, by its producer ID and its offset.
-type Markers = BTreeMap<(i64, i64), State>;
+/// The transaction markers of each producer ID, ordered by offset.
+type Markers = BTreeMap<i64, Vec<Marker>>;
+
+/// Twice the offset of a marker, plus one if it commits. It is packed because a segment can hold millions.
+#[derive(Clone, Copy)]
+struct Marker(u64);
+
+impl Marker {
+    fn new(offset: i64, is_commit: bool) -> Self {
+        Self(offset.cast_unsigned() << 1 | u64::from(is_commit))
+    }
+
+    fn offset(self) -> i64 {
+        (self.0 >> 1).cast_signed()
+    }
+
+    fn outcome(self) -> State {
+        if self.0 & 1 == 1 { State::Committed } else { State::Aborted }
+    }
+}
 
 pub(super) fn run(dir: &Path) -> Outcome {
     let reading = || format!("cannot read the directory {}", dir.display());
@@ -38,15 +55,18 @@ pub(super) fn run(dir: &Path) -> Outcome {
     let mut out = BufWriter::new(io::stdout().lock());
     let mut is_damaged = false;
     for file in &files {
-        let (batches, mut skipped) = intact_batches(file)?;
-        for batch in batches.iter().filter(|batch| !batch.header.is_control()) {
-            let lines = lines_of(batch, &partition, &markers);
-            skipped += if lines.is_none() { batch.bytes.len() } else { 0 };
-            match out.write_all(&lines.unwrap_or_default()) {
+        let reading = || format!("cannot read {}", file.display());
+        let mut reader = SegmentReader::open(file).doing(reading)?;
+        let mut skipped = 0;
+        while let Some(batch) = reader.next_intact().doing(reading)? {
+            let is_readable = match write_records(&mut out, &batch, &partition, &markers) {
                 Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(()),
                 written => written.doing(|| "cannot write the records".into())?,
-            }
+            };
+            skipped += if is_readable { 0 } else { batch.bytes.len() as u64 };
         }
+
+        skipped += reader.damaged_bytes;
         if skipped > 0 {
             is_damaged = true;
             print::note(&format!("skipped {skipped} damaged bytes of {}", file.display()));
@@ -69,49 +89,55 @@ fn partition_of(name: &str) -> Option<TopicPartition> {
 fn find_markers(files: &[PathBuf]) -> Outcome<Markers> {
     let mut markers = Markers::new();
     for file in files {
-        for batch in intact_batches(file)?.0.iter().filter(|batch| batch.header.is_control()) {
+        let reading = || format!("cannot read {}", file.display());
+        let mut reader = SegmentReader::open(file).doing(reading)?;
+        while let Some(batch) = reader.next_intact().doing(reading)? {
+            if !batch.header.is_control() {
+                continue;
+            }
             let key = batch.records().next().and_then(|record| record.ok()?.key);
-            let state = match key.as_deref().and_then(ControlType::from_key) {
-                Some(ControlType::Commit) => State::Committed,
-                Some(ControlType::Abort) => State::Aborted,
+            let is_commit = match key.as_deref().and_then(ControlType::from_key) {
+                Some(ControlType::Commit) => true,
+                Some(ControlType::Abort) => false,
                 _ => continue,
             };
-            markers.insert((batch.header.producer_id, batch.header.base_offset), state);
+            markers.entry(batch.header.producer_id).or_default().push(Marker::new(batch.header.base_offset, is_commit));
         }
+    }
+
+    // Files that were set aside can overlap.
+    for markers in markers.values_mut().filter(|markers| !markers.is_sorted_by_key(|it| it.offset())) {
+        markers.sort_by_key(|it| it.offset());
     }
     Ok(markers)
 }
 
-/// Returns the batches of `file` whose checksums are right, and the number of its other bytes.
-fn intact_batches(file: &Path) -> Outcome<(Vec<Batch>, usize)> {
-    let bytes = Bytes::from(fs::read(file).doing(|| format!("cannot read {}", file.display()))?);
-    // A preallocated segment ends with zeros.
-    let end = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
-    let mut batches = Vec::new();
-    let mut skipped = 0;
-    let mut position = 0;
-    while position < end {
-        if let Some(batch) = Batch::parse(&bytes.slice(position..)).ok().filter(|it| it.check_crc().is_ok()) {
-            position += batch.bytes.len();
-            batches.push(batch);
-        } else {
-            position += 1;
-            skipped += 1;
-        }
-    }
-    Ok((batches, skipped))
+/// Returns the outcome that the next marker of its producer gives a batch. Of two at one offset, the later file's counts.
+fn outcome(header: &BatchHeader, markers: &Markers) -> Option<State> {
+    let markers = markers.get(&header.producer_id)?;
+    let later = &markers[markers.partition_point(|it| it.offset() < header.base_offset)..];
+    later.chunk_by(|a, b| a.offset() == b.offset()).next()?.last().map(|it| it.outcome())
 }
 
-/// Returns the JSON lines of `batch`, or `None` if its records cannot be read.
-fn lines_of(batch: &Batch, partition: &TopicPartition, markers: &Markers) -> Option<Vec<u8>> {
+/// Writes the JSON lines of `batch`. Returns `false`, and writes none, if any of its records cannot be read.
+fn write_records(
+    out: &mut impl Write,
+    batch: &Batch,
+    partition: &TopicPartition,
+    markers: &Markers,
+) -> io::Result<bool> {
     let header = &batch.header;
-    let mut later = markers.range((header.producer_id, header.base_offset)..=(header.producer_id, i64::MAX));
-    let state = if header.is_transactional() { later.next().map_or(State::Open, |it| *it.1) } else { State::Plain };
+    if header.is_control() {
+        return Ok(true);
+    }
+    let records = batch.records();
+    if records.clone().any(|record| record.is_err()) {
+        return Ok(false);
+    }
 
+    let state = if header.is_transactional() { outcome(header, markers).unwrap_or(State::Open) } else { State::Plain };
     let decoder = Decoder::default();
-    let mut text = Vec::new();
-    for record in batch.records() {
-        let record = record.ok()?;
+    for record in records.flatten() {
         let fetched = FetchedRecord {
             partition: partition.clone(),
             offset: record.offset,
@@ -123,7 +149,7 @@ fn lines_of(batch: &Batch, partition: &TopicPartition, markers: &Markers) -> Opt
             is_transactional: header.is_transactional(),
         };
         let record = Record::consumed(&fetched, state, &decoder).as_stored();
-        text.extend(lines::line(ExportFormat::Json, &partition.topic, &record));
+        out.write_all(&lines::line(ExportFormat::Json, &partition.topic, &record))?;
     }
-    Some(text)
+    Ok(true)
 }

@@ -35,6 +35,7 @@ mod resend;
 mod schema_registry;
 mod schemas;
 mod scram;
+mod segment_reader;
 mod selection;
 mod serve;
 mod signals;
