@@ -25,7 +25,10 @@ use lab_formats::{
     needed_json_refs, protobuf_imports,
 };
 
-use crate::base::failure::{Failure, Outcome, While};
+use crate::base::{
+    failure::{Failure, Outcome, While},
+    tls,
+};
 
 /// The most files of a directory that are searched for Avro types.
 const MAX_AVRO_FILES: usize = 1000;
@@ -271,7 +274,10 @@ pub(crate) fn format_of_extension(file: &Path) -> Option<Format> {
 impl<'a> Source<'a> {
     fn read(self, file: &Path) -> Outcome<String> {
         let text = match self {
-            Self::Disk(_) => fs::read_to_string(file).doing(|| format!("cannot read {}", file.display()))?,
+            Self::Disk(_) => {
+                let reading = || format!("cannot read {}", file.display());
+                String::from_utf8(tls::read_file(file).doing(reading)?).doing(reading)?
+            }
             Self::Given(_) => self.given(file).ok_or_else(|| Failure::usage("no schema file is chosen"))?.text.clone(),
         };
         Ok(text.trim_start_matches('\u{feff}').to_owned())

@@ -1,6 +1,8 @@
 //! The JSON documents that list partitions: `{"version": 1, "partitions": [{"topic": "orders", "partition": 0, ...}]}`. Types
 //! are strict and unknown fields are ignored, as in Kafka (`org.apache.kafka.server.util.json.DecodeJson`).
 
+use std::borrow::Cow;
+
 use lab_common::{id::TopicPartition, sorted::SortedSet};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -9,6 +11,11 @@ use super::{
     cluster::{Stop, failed},
     host::Host,
 };
+
+/// The most objects and values in a file, as counted by their punctuation. Parsed JSON can take 80 times the size of its
+/// text, so a limit on the file's size does not suffice.
+const MAX_OBJECTS: usize = 200_000;
+const MAX_VALUES: usize = 2_000_000;
 
 /// The unparsed JSON input of a tool, such as a reassignment plan. It comes from a file or directly from the command
 /// line.
@@ -41,7 +48,13 @@ impl Document {
         if inline.trim_start().starts_with('{') {
             return Ok(Self { origin: "the argument".into(), text: inline.into() });
         }
-        let text = decode(&host.read(argument)?).map_err(|why| format!("Invalid JSON in {argument}: {why}"))?;
+        let bytes = host.read(argument)?;
+        let text = decode(&bytes).map_err(|why| format!("Invalid JSON in {argument}: {why}"))?;
+        if text.matches('{').count() > MAX_OBJECTS || text.matches([',', '[']).count() > MAX_VALUES {
+            return Err(format!(
+                "{argument} has more than {MAX_OBJECTS} objects or {MAX_VALUES} values. Split the file."
+            ));
+        }
         Ok(Self { origin: argument.into(), text: text.trim_start_matches('\u{feff}').into() })
     }
 
@@ -111,15 +124,17 @@ pub(super) fn quoted(text: &str) -> String {
 }
 
 /// Decodes a file as UTF-8, or as UTF-16 if it has a UTF-16 byte order mark. Windows PowerShell writes such files.
-pub(super) fn decode(bytes: &[u8]) -> Result<String, String> {
+pub(super) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, String> {
     let unit: fn([u8; 2]) -> u16 = match bytes {
         [0xff, 0xfe, ..] => u16::from_le_bytes,
         [0xfe, 0xff, ..] => u16::from_be_bytes,
         _ => {
             let text = std::str::from_utf8(bytes);
-            return text.map(str::to_owned).map_err(|error| format!("byte {} is not UTF-8", error.valid_up_to() + 1));
+            return text.map(Cow::Borrowed).map_err(|error| format!("byte {} is not UTF-8", error.valid_up_to() + 1));
         }
     };
     let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
-    String::from_utf16(&units).map_err(|_| "the file has a UTF-16 byte order mark but is not UTF-16".into())
+    String::from_utf16(&units)
+        .map(Cow::Owned)
+        .map_err(|_| "the file has a UTF-16 byte order mark but is not UTF-16".into())
 }

@@ -33,6 +33,14 @@ impl LineSplitter {
 
     /// Appends a chunk of input.
     pub fn push(&mut self, bytes: &[u8]) {
+        // Doubling the buffer would take twice the limit, for a line that is about to be discarded.
+        let len = self.buffer.len() + bytes.len();
+        if len > self.buffer.capacity() && (self.limit / 2..=self.limit).contains(&self.scanned) {
+            let mut buffer = Vec::from(std::mem::take(&mut self.buffer));
+            buffer.reserve_exact(len.max(self.limit) - buffer.len());
+            self.buffer = Bytes::from(buffer).into();
+        }
+
         self.buffer.extend_from_slice(bytes);
     }
 
@@ -63,8 +71,8 @@ impl LineSplitter {
             self.buffer.advance(1);
         }
         let Some(at) = self.buffer[self.scanned..].iter().position(|byte| matches!(byte, b'\n' | b'\r')) else {
-            if self.buffer.len() > self.limit {
-                self.buffer.clear();
+            if self.is_too_long || self.buffer.len() > self.limit {
+                self.buffer = BytesMut::new();
                 self.is_too_long = true;
             }
             self.scanned = self.buffer.len();
@@ -84,6 +92,20 @@ impl LineSplitter {
 #[cfg(test)]
 mod tests {
     use super::{Line, LineSplitter};
+
+    #[test]
+    fn a_line_never_takes_much_more_memory_than_the_limit() {
+        for chunk in [64, 100] {
+            let mut lines = LineSplitter::new(4096);
+            for _ in 0..1000 {
+                lines.push(&vec![b'x'; chunk]);
+                assert!(lines.buffer.capacity() <= 4096 + 2 * chunk);
+                assert_eq!(lines.next_line(), None);
+            }
+            lines.finish();
+            assert_eq!(lines.next_line(), Some(Line::TooLong));
+        }
+    }
 
     #[test]
     fn lines_do_not_depend_on_how_the_input_is_chunked() {

@@ -21,6 +21,12 @@ const UNUSED: [&str; 4] = ["offset", "leader_epoch", "cause", "original"];
 /// The formats whose decoded text may be sent as it is.
 const STORED_AS_TEXT: [&str; 3] = ["text", "json", "uuid"];
 
+/// The most bytes in the fields of a line, without their escapes. The largest record that the producer can buffer has 32
+/// MiB, and a binary byte takes three as a replacement character and two in hexadecimal.
+const MAX_CONTENT_BYTES: usize = 161 << 20;
+/// The most headers of a record. In memory, each takes many times the length of its text.
+const MAX_HEADERS: usize = 500_000;
+
 /// Parses a JSON line to a record with the topic that it came from. Returns `None` for a marker, and for a record whose transaction is
 /// not known to be committed. A key or value that has an encoder is encoded from its text, which can add `notes`.
 /// With `prefers_hex`, a text is ignored if its hexadecimal field is present.
@@ -31,6 +37,12 @@ pub(crate) fn parse(
     prefers_hex: bool,
     notes: &mut Vec<String>,
 ) -> Result<Option<NewRecord>, String> {
+    // The fields are copied below. An escape is at most five bytes longer than its character.
+    let excess = line.len().saturating_sub(MAX_CONTENT_BYTES);
+    if excess > 0 && excess > 5 * line.iter().filter(|byte| **byte == b'\\').count() {
+        return Err("the record is larger than buffer.memory".into());
+    }
+
     serde_json::from_slice::<IgnoredAny>(line).map_err(|error| format!("invalid JSON: {error}"))?;
     let (mut record, mut is_data) = (NewRecord::default(), true);
     let mut parts = [Given::default(), Given::default()];
@@ -51,6 +63,9 @@ pub(crate) fn parse(
                 record.partition = field::<Option<u32>>(&name, value)?.map(|it| it.min(i32::MAX as u32) as i32)
             }
             "timestamp" => record.timestamp = field::<Option<i64>>(&name, value)?.filter(|time| *time >= 0),
+            "headers" if json::elements(value).count() > MAX_HEADERS => {
+                return Err(format!("the record has more than {MAX_HEADERS} headers"));
+            }
             "headers" => record.headers = parse_headers(value, notes)?,
             "state" if field(&name, value) == Ok(State::Corrupt) => {
                 notes.push("the export has a corrupt batch, whose records cannot be restored".into());

@@ -16,7 +16,7 @@ use crate::base::{
         self, ServerConfig,
         environment::{self, Environment},
     },
-    remote,
+    remote, tls,
 };
 
 /// The marker that identifies a `server.properties` written by `kafka-lab up`. It appears in the comment on the file's
@@ -68,7 +68,7 @@ fn read_variables(environment: &Environment) -> Outcome<ServerConfig> {
 }
 
 fn read_with(path: &Path, environment: &Environment) -> Outcome<ServerConfig> {
-    let mut bytes = fs::read(path).doing(|| format!("cannot read {}", path.display()))?;
+    let mut bytes = tls::read_file(path).doing(|| format!("cannot read {}", path.display()))?;
     let node_dir = containing_node_dir(path);
     let recorded = node_dir.as_deref().and_then(recorded_dir);
     if let Some(recorded) = &recorded {

@@ -9,6 +9,9 @@ use crate::tool::json::decode;
 const MAX_UNQUOTED: usize = 24;
 /// The most characters of the file that an error message repeats.
 const MAX_EXCERPT: usize = 60;
+/// The most offsets and groups in a file. In memory, each takes many times the length of its line.
+const MAX_OFFSETS: usize = 1_000_000;
+const MAX_GROUPS: usize = 100_000;
 
 /// The offsets of groups in Kafka's CSV format. Each line is `GROUP,TOPIC,PARTITION,OFFSET`, or
 /// `TOPIC,PARTITION,OFFSET` in a file for one group.
@@ -33,10 +36,21 @@ impl OffsetsFile {
     /// Parses a file in UTF-8, or in UTF-16 with a byte order mark. Lines without a group belong to `only_group`. The
     /// error names the line and its fault.
     pub fn parse(bytes: &[u8], only_group: Option<&str>) -> Result<Self, String> {
-        let text = decode(bytes)?.replace("\r\n", "\n");
+        Self::parse_within(bytes, only_group, MAX_OFFSETS, MAX_GROUPS)
+    }
+
+    fn parse_within(
+        bytes: &[u8],
+        only_group: Option<&str>,
+        max_offsets: usize,
+        max_groups: usize,
+    ) -> Result<Self, String> {
+        let text = decode(bytes)?;
+        let lines = text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.split('\r'));
         // A spreadsheet pads its rows with separators.
-        let lines =
-            text.trim_start_matches('\u{feff}').split(['\n', '\r']).map(|line| line.trim().trim_end_matches(','));
+        let lines = lines.map(|line| line.trim().trim_end_matches(','));
+
+        let mut offsets = 0;
         let (mut groups, mut names_groups) = (SortedMap::<String, Offsets>::new(), None);
         for (line, number) in lines.zip(1..).filter(|(line, _)| !line.is_empty()) {
             // Only the group can contain a comma, so the line is split from the right.
@@ -47,7 +61,14 @@ impl OffsetsFile {
             let (partition, offset) = parse_offset(&fields, line).map_err(|why| {
                 format!("line {number} is not {}TOPIC,PARTITION,OFFSET: {why}", if has_group { "GROUP," } else { "" })
             })?;
-            groups.entry(group.unwrap_or_default()).or_default().insert(partition, offset);
+
+            let replaced = groups.entry(group.unwrap_or_default()).or_default().insert(partition, offset);
+            offsets += usize::from(replaced.is_none());
+            if offsets > max_offsets || groups.len() > max_groups {
+                return Err(format!(
+                    "line {number} exceeds the limit of {max_offsets} offsets or {max_groups} groups; split the file"
+                ));
+            }
         }
         Ok(Self { groups })
     }
@@ -91,6 +112,14 @@ fn parse_offset(fields: &[String], line: &str) -> Result<(TopicPartition, i64), 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn parsing_stops_at_the_line_that_exceeds_a_limit() {
+        for text in ["a,t,0,1\na,t,1,1\na,t,2,1\nbad", "a,t,0,1\na,t,0,2\nb,t,0,1\nbad"] {
+            let error = OffsetsFile::parse_within(text.as_bytes(), None, 2, 1).unwrap_err();
+            assert!(error.starts_with("line 3 exceeds"), "{error}");
+        }
+    }
 
     #[test]
     fn exported_lines_are_read_again() {
