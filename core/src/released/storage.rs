@@ -2,7 +2,7 @@
 
 pub mod disk {
     pub use lab_storage::disk::{
-        Disk, DiskError, DiskResult, FileId, FileSlice, MemDisk, Part, SyncTarget, mount, mount_of,
+        Disk, DiskError, DiskResult, Durability, FileId, FileSlice, MemDisk, Part, SyncTarget, mount, mount_of,
     };
 
     pub mod suite {

@@ -4,7 +4,7 @@
 //! Records go only through [`destroy`], which requires [`Evidence`]. Without any, they are [set aside](set_aside). The
 //! other functions are for files that hold no records, such as indexes and checkpoints.
 
-use crate::disk::{Disk, DiskResult, FileId, mount_of};
+use crate::disk::{Disk, DiskResult, Durability, FileId, mount_of};
 
 /// The ending of a directory that was set aside. Kafka uses it too, and ignores such a directory
 /// (`LogManager.loadLog`).
@@ -142,6 +142,12 @@ pub fn rename_dir(disk: &mut dyn Disk, from: &str, to: &str) -> DiskResult<()> {
 pub fn write_file(disk: &mut dyn Disk, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()> {
     assert_is_no_segment(path);
     disk.replace(path, bytes, durable)
+}
+
+/// Calls [`Disk::replace_with`] for a file that is not a segment.
+pub fn write_file_with(disk: &mut dyn Disk, path: &str, bytes: &[u8], durability: Durability) -> DiskResult<()> {
+    assert_is_no_segment(path);
+    disk.replace_with(path, bytes, durability)
 }
 
 /// Removes a file that is not a segment. A missing file is not an error.

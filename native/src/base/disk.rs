@@ -1,14 +1,17 @@
 //! Implements core's [`Disk`] with real files. Writes go to the operating system's page cache, and syncs run on another
 //! thread through a handle.
 
+mod background;
 mod mounts;
+mod removals;
+mod replacements;
 mod reserve;
 mod sync;
 
 use std::{
     cell::{Cell, RefCell},
     fs::{self, File, OpenOptions},
-    io::{self, ErrorKind, IoSlice, Write},
+    io::{self, ErrorKind, IoSlice},
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     sync::Arc,
@@ -17,8 +20,10 @@ use std::{
 
 use bytes::Bytes;
 use lab_common::sorted::SortedMap;
-use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, mount_of};
+use lab_storage::disk::{Disk, DiskError, DiskResult, Durability, FileId, FileSlice, mount_of};
 
+use background::Workers;
+use replacements::Replacements;
 pub use sync::SyncHandle;
 
 /// The upper limit on the file descriptors that one disk keeps open, however high the process's own limit is. Each
@@ -49,6 +54,8 @@ pub struct FileDisk {
     /// and later reopened on demand.
     open_files: Cell<usize>,
     clock: Cell<u64>,
+    replacements: Replacements,
+    workers: Option<Workers>,
 }
 
 #[derive(Debug)]
@@ -86,6 +93,8 @@ impl FileDisk {
             idle: RefCell::default(),
             open_files: Cell::new(open_files()),
             clock: Cell::new(0),
+            replacements: Replacements::default(),
+            workers: None,
         }
     }
 
@@ -158,7 +167,9 @@ impl FileDisk {
         let mut idle = self.idle.borrow_mut();
         while idle.len() > self.open_files.get() {
             let (_, oldest) = idle.pop_first().expect("the list is over capacity");
-            *self.files[oldest].file.borrow_mut() = None;
+            if let Some(file) = self.files[oldest].file.take() {
+                self.release(file, false);
+            }
         }
     }
 
@@ -166,7 +177,7 @@ impl FileDisk {
     /// permanently halves the number of files that this disk keeps open.
     fn with_descriptor_retry<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
-            let opened = open();
+            let opened = self.with_freed_resources(&open);
             let lacks_descriptors = opened.as_ref().is_err_and(lacks_descriptors);
             let kept = self.idle.borrow().len();
             if !lacks_descriptors || kept == 0 {
@@ -219,9 +230,11 @@ impl Disk for FileDisk {
             return Ok(id);
         }
         let full = self.path(path)?;
+        self.replacements.finish(&full).map_err(disk_error)?;
         let file = match self.with_descriptor_retry(|| open_or_create(&full)) {
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                fs::create_dir_all(full.parent().unwrap_or(&self.root)).map_err(disk_error)?;
+                let dir = full.parent().unwrap_or(&self.root);
+                self.with_freed_resources(|| fs::create_dir_all(dir)).map_err(disk_error)?;
                 self.with_descriptor_retry(|| open_or_create(&full))
             }
             file => file,
@@ -260,8 +273,10 @@ impl Disk for FileDisk {
         let open = &mut self.files[number];
         open.users -= 1;
         if open.users == 0 {
-            if open.file.take().is_some() {
+            let open = &self.files[number];
+            if let Some(file) = open.file.take() {
                 self.idle.get_mut().remove(&open.last_used.get());
+                self.release(file, open.unlinked);
             }
             if !open.unlinked {
                 self.by_path.remove(&open.path);
@@ -279,7 +294,7 @@ impl Disk for FileDisk {
         let number = self.number(file)?;
         let (open, handle) = self.opened(file)?;
         let position = open.len;
-        match write_all(&handle, position, parts) {
+        match self.with_freed_resources(|| write_all(&handle, position, parts)) {
             Ok(written) => {
                 self.files[number].len += written;
                 reserve::after_append(&handle, position..position + written);
@@ -365,6 +380,10 @@ impl Disk for FileDisk {
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {
         let full = self.path(path)?;
+        if let Some(replacement) = self.replacements.lock().get(&full) {
+            return Ok(replacement.content.clone());
+        }
+
         match self.with_descriptor_retry(|| fs::read(&full)) {
             Ok(bytes) => Ok(bytes.into()),
             Err(error) if error.kind() == ErrorKind::NotFound => Err(DiskError::NotFound(path.into())),
@@ -373,38 +392,23 @@ impl Disk for FileDisk {
     }
 
     fn replace(&mut self, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()> {
-        let full = self.path(path)?;
-        let aside = self.path(&format!("{path}.tmp"))?;
-        let create = || self.with_descriptor_retry(|| File::create(&aside));
-        let write = || {
-            let mut file = match create() {
-                Err(error) if error.kind() == ErrorKind::NotFound => {
-                    fs::create_dir_all(full.parent().unwrap_or(&self.root))?;
-                    create()?
-                }
-                file => file?,
-            };
-            file.write_all(bytes)?;
-            if durable {
-                file.sync_data()?;
-            }
-            fs::rename(&aside, &full)
-        };
-        if let Err(error) = write() {
-            let _ = fs::remove_file(&aside);
-            return Err(disk_error(error));
-        }
+        self.replace_with(path, bytes, if durable { Durability::Blocking } else { Durability::None })
+    }
+
+    fn replace_with(&mut self, path: &str, bytes: &[u8], durability: Durability) -> DiskResult<()> {
+        self.path(path)?;
+        self.write(path, bytes, durability).map_err(disk_error)?;
         self.unlink(path);
         Ok(())
     }
 
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()> {
         let (full_from, full_to) = (self.path(from)?, self.path(to)?);
-        let renamed = match fs::rename(&full_from, &full_to) {
+        let renamed = match self.move_over(&full_from, &full_to) {
             // Either the source or the target directory is missing.
             Err(error) if error.kind() == ErrorKind::NotFound && to.contains('/') => {
                 fs::create_dir_all(full_to.parent().unwrap_or(&self.root)).map_err(disk_error)?;
-                fs::rename(full_from, full_to)
+                self.move_over(&full_from, &full_to)
             }
             renamed => renamed,
         };
@@ -423,22 +427,17 @@ impl Disk for FileDisk {
     }
 
     fn remove(&mut self, path: &str) -> DiskResult<()> {
-        let full = self.path(path)?;
-        let removed = match fs::symlink_metadata(&full) {
-            Ok(found) if found.is_dir() => fs::remove_dir_all(&full),
-            Ok(_) => fs::remove_file(&full),
-            Err(error) => Err(error),
-        };
-        match removed {
-            Err(error) if error.kind() != ErrorKind::NotFound => return Err(disk_error(error)),
-            _ => self.unlink(path),
-        }
+        self.path(path)?;
+        self.discard(path).map_err(disk_error)?;
+        self.unlink(path);
         Ok(())
     }
 
     fn list(&self, dir: &str) -> DiskResult<Vec<String>> {
         let full = if dir == mount_of(dir) { self.locate(dir) } else { self.path(dir)? };
-        let entries = match fs::read_dir(full) {
+        // A rename by a worker could hide a file from the listing.
+        let unfinished = self.replacements.lock();
+        let entries = match fs::read_dir(&full) {
             Ok(entries) => entries,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(disk_error(error)),
@@ -446,10 +445,13 @@ impl Disk for FileDisk {
         let mut names = Vec::new();
         for entry in entries {
             let entry = entry.map_err(disk_error)?;
-            if holds_a_file(&entry).map_err(disk_error)? {
-                names.push(entry.file_name().to_string_lossy().into_owned());
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if !removals::is_removed(&name) && holds_a_file(&entry).map_err(disk_error)? {
+                names.push(name);
             }
         }
+
+        unfinished.complete_listing(&full, &mut names);
         names.sort();
         Ok(names)
     }
@@ -525,5 +527,7 @@ fn disk_error(error: io::Error) -> DiskError {
     }
 }
 
+#[cfg(test)]
+mod background_tests;
 #[cfg(test)]
 mod tests;

@@ -8,14 +8,15 @@ use super::names::flatten;
 const NODE_CODE: [&str; 3] = ["core/storage/src/log/", "core/server/src/", "native/src/server/"];
 
 /// The methods of `Disk` that can destroy bytes.
-const DISK_METHODS: [&str; 4] = ["remove", "truncate", "replace", "rename"];
+const DISK_METHODS: [&str; 5] = ["remove", "truncate", "replace", "replace_with", "rename"];
 
 /// The functions of `std::fs` that can.
 const FS_FUNCTIONS: [&str; 3] = ["remove_dir_all", "remove_file", "set_len"];
 
 /// The files of `native/src` that may call those functions, and what they remove.
-const FS_CALLERS: [(&str, &str); 16] = [
+const FS_CALLERS: [(&str, &str); 17] = [
     ("base/disk.rs", "what `Disk` is asked to"),
+    ("base/disk/removals.rs", "what `Disk` is asked to, also by an earlier process"),
     ("base/remote/directory.rs", "the objects that a broker deletes"),
     ("cli/up.rs", "the control socket"),
     ("cli/verdict/file.rs", "an earlier report"),

@@ -17,7 +17,7 @@ use lab_protocol::{
 };
 use lab_runtime::machine::{Outbox, Part};
 use lab_storage::{
-    disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
+    disk::{Disk, DiskError, DiskResult, Durability, FileId, FileSlice, SyncTarget},
     disposal::{self, Evidence, Target},
     log::{AppendError, Flush, Log, LogConfig, OpenFrom, SegmentSummary},
 };
@@ -334,7 +334,7 @@ impl MetadataLog {
         install: Option<Downloaded>,
     ) -> DiskResult<()> {
         let path = self.path_of(key);
-        disposal::write_file(disk, &path, file, true)?;
+        disposal::write_file_with(disk, &path, file, Durability::Deferred)?;
         self.writing.insert(out.sync(SyncTarget::Path(path)), (key, install));
         Ok(())
     }

@@ -11,7 +11,7 @@ use lab_common::{
 };
 use lab_runtime::machine::{Outbox, Time};
 use lab_storage::{
-    disk::{Disk, DiskError, DiskResult, SyncTarget},
+    disk::{Disk, DiskError, DiskResult, Durability, SyncTarget},
     disposal,
 };
 use serde::{Deserialize, Serialize};
@@ -169,7 +169,8 @@ impl Store {
 
     fn attempt(&mut self, disk: &mut dyn Disk, out: &mut Outbox, state: ElectionState, now: Time) {
         let json = self.voters.as_ref().map_or_else(|| state.to_dynamic_json(), |voters| state.to_json(voters));
-        let result: DiskResult<()> = disposal::write_file(disk, &self.path, json.as_bytes(), true);
+        // The old state may survive a crash, because no message depends on the new one before its sync.
+        let result = disposal::write_file_with(disk, &self.path, json.as_bytes(), Durability::Deferred);
         self.is_full = result == Err(DiskError::Full);
         match result {
             Ok(()) => {

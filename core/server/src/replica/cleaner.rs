@@ -15,7 +15,7 @@ use lab_runtime::{
     trace::{DirectoryChange, EventKind},
 };
 use lab_storage::{
-    disk::{Disk, DiskError, SyncTarget},
+    disk::{Disk, DiskError, Durability, SyncTarget},
     log::{
         checkpoint,
         cleaner::{Cleanable, Cleaning, OffsetMap, Step, unreadable},
@@ -24,6 +24,7 @@ use lab_storage::{
 
 use super::{
     PartitionKey,
+    durability::CheckpointCause,
     log_dir::event,
     manager::ReplicaManager,
     walk::{STEP, Walk},
@@ -213,7 +214,7 @@ impl ReplicaManager {
             Ok(Step::Sync(targets)) => {
                 // With this recovery point, the next start need not validate the cleaned segments.
                 let at = self.dir_of(running.key);
-                if let Err(error) = self.checkpoint_logs(ctx.disk, at, true) {
+                if let Err(error) = self.checkpoint_logs(ctx.disk, at, CheckpointCause::Compaction) {
                     return self.cleaning_failed(ctx, running, &error);
                 }
                 let known = SyncTarget::Path(self.dirs[at].file(checkpoint::RECOVERY_POINT));
@@ -281,7 +282,7 @@ impl ReplicaManager {
             removed: cleaned.records_before - cleaned.records_after,
         });
         // If the checkpoint is lost, the log is simply cleaned from the start again.
-        let _ = self.checkpoint_cleaned(ctx.disk, self.dir_of(key), false);
+        let _ = self.checkpoint_cleaned(ctx.disk, self.dir_of(key), Durability::None);
         self.changed(key);
         // Make the new files' names durable.
         self.flush(ctx, key);
@@ -346,11 +347,11 @@ impl ReplicaManager {
         let log = &self.partitions.get(&key).expect("it was just found").log;
         let may_be_lowered = log.recovery_point() == log.log_end_offset() && !bug!(RecoveryPointOutlivesTruncation);
         if log.cleaned_to().is_some() {
-            let _ = self.checkpoint_cleaned(ctx.disk, self.dir_of(key), false);
+            let _ = self.checkpoint_cleaned(ctx.disk, self.dir_of(key), Durability::None);
         }
         // Recovery would otherwise trust the unsynced records that replace the truncated ones.
         if may_be_lowered {
-            let _ = self.checkpoint_logs(ctx.disk, self.dir_of(key), false);
+            let _ = self.checkpoint_logs(ctx.disk, self.dir_of(key), CheckpointCause::Truncation);
         }
     }
 }

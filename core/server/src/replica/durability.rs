@@ -12,7 +12,8 @@ use lab_common::{
 };
 use lab_runtime::machine::Ctx;
 use lab_storage::{
-    disk::{Disk, DiskError, DiskResult, SyncTarget},
+    disk::{Disk, DiskError, DiskResult, Durability, SyncTarget},
+    disposal,
     log::{Flush, checkpoint},
 };
 
@@ -22,6 +23,16 @@ use super::{
     manager::ReplicaManager,
     partition::Partition,
 };
+
+/// The reason for writing the recovery points and log start offsets, which decides what a crash may leave of them.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum CheckpointCause {
+    Timer,
+    Truncation,
+    Compaction,
+    Rewrite,
+    Shutdown,
+}
 
 /// The log flushes in progress, by partition. A flush consists of several disk syncs; `tokens` maps each pending sync
 /// to its partition.
@@ -50,58 +61,73 @@ impl Flushes {
 }
 
 impl ReplicaManager {
-    /// Writes the high watermarks of directory `at` to `replication-offset-checkpoint`, if any has changed. If `durable` is
-    /// set, as on a clean shutdown, the file is always written and is made durable.
+    /// Writes the high watermarks of directory `at` to `replication-offset-checkpoint`. An unsynced write is skipped if
+    /// none has changed.
     ///
-    /// Periodic writes are not synced, so that a slow disk does not block the broker. A stale checkpoint is safe,
-    /// because the high watermark catches up after a restart.
+    /// Periodic writes are not synced. A stale checkpoint is safe, because the high watermark catches up after a restart.
     pub(super) fn checkpoint_high_watermarks(
         &mut self,
         disk: &mut dyn Disk,
         at: usize,
-        durable: bool,
+        durability: Durability,
     ) -> DiskResult<()> {
         let dir = &self.dirs[at];
         // As in Kafka, the file lists all the directory's partitions, so rewrite it only if one of them changed.
-        if !dir.high_watermarks_changed && !durable {
+        if !dir.high_watermarks_changed && durability == Durability::None {
             return Ok(());
         }
         let file = (checkpoint::REPLICATION_OFFSET, &dir.checkpointed.high_watermark);
-        self.write_checkpoint(disk, dir, file, |p| Some(p.high_watermark()), durable)?;
+        self.write_checkpoint(disk, dir, file, |p| Some(p.high_watermark()), durability)?;
         self.dirs[at].high_watermarks_changed = false;
         Ok(())
     }
 
-    /// Writes the checkpoint files for the partitions' recovery points and log start offsets. If `durable` is set, both
-    /// are written durably. Otherwise they are written only if a log has changed, and only the recovery point file is
-    /// written durably.
-    pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, at: usize, durable: bool) -> DiskResult<()> {
+    /// Writes the checkpoint files for the partitions' recovery points and log start offsets.
+    pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, at: usize, cause: CheckpointCause) -> DiskResult<()> {
         let dir = &self.dirs[at];
-        if !dir.logs_changed && !durable {
-            return Ok(());
-        }
-        // Always durable, because the start after a power loss would otherwise have to validate every segment.
+        // The recovery points are always synced, because a start without them has to validate every segment. Stale ones
+        // are safe as long as they are too low.
+        let (recovery_points, log_starts) = match cause {
+            CheckpointCause::Timer | CheckpointCause::Truncation if !dir.logs_changed => return Ok(()),
+            CheckpointCause::Timer => (Durability::Deferred, Durability::None),
+            CheckpointCause::Truncation => (self.lowering(at), Durability::None),
+            CheckpointCause::Compaction => (Durability::Deferred, Durability::Deferred),
+            CheckpointCause::Rewrite => (self.lowering(at), self.lowering(at)),
+            CheckpointCause::Shutdown => (Durability::Blocking, Durability::Blocking),
+        };
+
         let file = (checkpoint::RECOVERY_POINT, &dir.checkpointed.recovery_point);
-        self.write_checkpoint(disk, dir, file, |p| Some(p.log.recovery_point()), true)?;
+        self.write_checkpoint(disk, dir, file, |p| Some(p.log.recovery_point()), recovery_points)?;
         let file = (checkpoint::LOG_START_OFFSET, &dir.checkpointed.log_start);
-        self.write_checkpoint(disk, dir, file, |p| Some(p.log.log_start_offset()), durable)?;
+        self.write_checkpoint(disk, dir, file, |p| Some(p.log.log_start_offset()), log_starts)?;
         self.dirs[at].logs_changed = false;
         Ok(())
     }
 
     /// Writes the `cleaner-offset-checkpoint` file, which records the offset up to which each log has been compacted.
-    pub(super) fn checkpoint_cleaned(&self, disk: &mut dyn Disk, at: usize, durable: bool) -> DiskResult<()> {
+    pub(super) fn checkpoint_cleaned(&self, disk: &mut dyn Disk, at: usize, durability: Durability) -> DiskResult<()> {
         let dir = &self.dirs[at];
         let file = (checkpoint::CLEANER_OFFSET, &dir.checkpointed.cleaned);
-        self.write_checkpoint(disk, dir, file, |p| p.log.cleaned_to(), durable)
+        self.write_checkpoint(disk, dir, file, |p| p.log.cleaned_to(), durability)
     }
 
-    /// Durably rewrites all checkpoint files, which drops the entries of deleted logs (`LogManager.asyncDelete`). The
-    /// files identify a log by name only, so this must happen before a new log of the same name holds records.
+    /// Rewrites all checkpoint files, which drops the entries of deleted logs (`LogManager.asyncDelete`). The files
+    /// identify a log by name only, so this must happen before a new log of the same name holds records.
     pub(super) fn rewrite_checkpoints(&mut self, disk: &mut dyn Disk, at: usize) -> DiskResult<()> {
-        self.checkpoint_high_watermarks(disk, at, true)?;
-        self.checkpoint_logs(disk, at, true)?;
-        self.checkpoint_cleaned(disk, at, true)
+        self.checkpoint_high_watermarks(disk, at, self.lowering(at))?;
+        self.checkpoint_logs(disk, at, CheckpointCause::Rewrite)?;
+        self.checkpoint_cleaned(disk, at, self.lowering(at))
+    }
+
+    /// Returns how to write a checkpoint of directory `at` whose old offsets must not apply to the records that follow.
+    ///
+    /// A torn file only makes recovery validate the hosted logs from their start. For any other log, such as the copy of
+    /// a move, the entry is the only evidence that it is whole or that it existed, so the broker waits for the disk.
+    fn lowering(&self, at: usize) -> Durability {
+        let kept = &self.dirs[at].checkpointed;
+        let is_moving = self.moves.deadline().is_some();
+        let lists_only_hosted = kept.recovery_point.is_empty() && kept.high_watermark.is_empty();
+        if lists_only_hosted && !is_moving { Durability::Ordered } else { Durability::Blocking }
     }
 
     /// Writes the checkpoint file `name` of `dir`, with one offset per partition. `live` gives the offset of each hosted
@@ -112,12 +138,13 @@ impl ReplicaManager {
         dir: &LogDir,
         (name, kept): (&str, &BTreeMap<TopicPartition, i64>),
         live: fn(&Partition) -> Option<i64>,
-        durable: bool,
+        durability: Durability,
     ) -> DiskResult<()> {
         // Claiming a log removes it from `kept`, so no partition is listed twice.
         let kept = kept.iter().map(|(name, &offset)| (name, offset));
         let live = self.partitions.values().filter(|p| dir.holds(p)).filter_map(|p| Some((&p.name, live(p)?)));
-        checkpoint::write_offsets(disk, &dir.file(name), kept.chain(live), durable)
+        let text = checkpoint::format_offsets(kept.chain(live));
+        disposal::write_file_with(disk, &dir.file(name), text.as_bytes(), durability)
     }
 
     /// Starts an fsync of each log that has a completed segment not yet known to be on disk. Kafka does the same when
@@ -223,8 +250,8 @@ impl ReplicaManager {
             }
         }
         for at in self.online_dirs() {
-            healthy &= self.checkpoint_high_watermarks(disk, at, true).is_ok();
-            healthy &= self.checkpoint_logs(disk, at, true).is_ok();
+            healthy &= self.checkpoint_high_watermarks(disk, at, Durability::Blocking).is_ok();
+            healthy &= self.checkpoint_logs(disk, at, CheckpointCause::Shutdown).is_ok();
         }
         healthy
     }
@@ -239,7 +266,7 @@ impl ReplicaManager {
                 let mut kept = dir.checkpointed.size.clone();
                 kept.insert(broker_epoch_entry(), broker_epoch);
                 let size = |p: &Partition| Some(p.log.size().cast_signed());
-                let _ = self.write_checkpoint(disk, dir, (checkpoint::LOG_SIZE, &kept), size, false);
+                let _ = self.write_checkpoint(disk, dir, (checkpoint::LOG_SIZE, &kept), size, Durability::None);
             }
             let _ = checkpoint::write_clean_shutdown_at(disk, &dir.file(checkpoint::CLEAN_SHUTDOWN), broker_epoch);
         }

@@ -18,7 +18,7 @@ use lab_runtime::{
     reply::Reply,
     trace::{DirectoryChange, EventKind},
 };
-use lab_storage::disk::{DiskError, DiskResult};
+use lab_storage::disk::{DiskError, DiskResult, Durability};
 
 use super::{
     PartitionKey,
@@ -27,7 +27,7 @@ use super::{
     cleaner::LogCleaner,
     dir_failure::CHECK_INTERVAL_MS,
     disk_space::FullDisk,
-    durability::Flushes,
+    durability::{CheckpointCause, Flushes},
     fetcher::Fetcher,
     flush_policy::FlushPolicy,
     log_dir::{LogDir, event},
@@ -391,13 +391,13 @@ impl ReplicaManager {
                 now.plus_ms(self.config.replica_high_watermark_checkpoint_interval_ms.max(1));
             // On failure the old checkpoint remains safe, and the write is retried at the next interval.
             for at in self.online_dirs() {
-                let _ = self.checkpoint_high_watermarks(ctx.disk, at, false);
+                let _ = self.checkpoint_high_watermarks(ctx.disk, at, Durability::None);
             }
         }
         if now >= self.next_log_checkpoint {
             self.next_log_checkpoint = now.plus_ms(LOG_CHECKPOINT_INTERVAL_MS);
             for at in self.online_dirs() {
-                let _ = self.checkpoint_logs(ctx.disk, at, false);
+                let _ = self.checkpoint_logs(ctx.disk, at, CheckpointCause::Timer);
             }
             self.flush_complete_segments(ctx);
         }

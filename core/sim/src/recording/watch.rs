@@ -9,7 +9,7 @@ use std::{
 use bytes::Bytes;
 use lab_common::{hash::Fold, sorted::SortedMap};
 use lab_runtime::machine::{Output, Part};
-use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
+use lab_storage::disk::{Disk, DiskError, DiskResult, Durability, FileId, SyncTarget};
 
 use super::file::Header;
 
@@ -277,8 +277,13 @@ impl Disk for WatchedDisk<'_> {
     }
 
     fn replace(&mut self, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()> {
-        self.change(24, &[path], |disk| disk.replace(path, bytes, durable))?;
-        self.watch.words(&[durable.into()]);
+        self.replace_with(path, bytes, if durable { Durability::Blocking } else { Durability::None })
+    }
+
+    // The thread that syncs a file matters only in a crash, which ends a recording, so it is not hashed.
+    fn replace_with(&mut self, path: &str, bytes: &[u8], durability: Durability) -> DiskResult<()> {
+        self.change(24, &[path], |disk| disk.replace_with(path, bytes, durability))?;
+        self.watch.words(&[(durability != Durability::None).into()]);
         self.watch.fold.bytes(bytes);
         Ok(())
     }

@@ -183,7 +183,16 @@ fn split_family(text: &str) -> (&str, &str) {
 /// Returns the option with which three seeds in four run as real nodes do. The others run as in lessons, which must show
 /// Kafka's losses. The scenario `text` may make that choice itself.
 fn safeguards(seed: u64, text: &str) -> &'static str {
-    if seed % 4 == 2 || text.contains("safeguards=") { "" } else { ",safeguards=on" }
+    // Lower seeds keep their runs, because tests and the results of mutations name them.
+    const FIRST_WITH_DISK_WORKERS: u64 = 1_000_000;
+
+    if seed % 4 == 2 || text.contains("safeguards=") {
+        ""
+    } else if seed < FIRST_WITH_DISK_WORKERS || text.contains("disk-workers=") {
+        ",safeguards=on"
+    } else {
+        ",safeguards=on,disk-workers=on"
+    }
 }
 
 /// Builds the scenario (cluster and clients) that the fuzzer runs for `seed`. `name` is a scenario name, `any` for a

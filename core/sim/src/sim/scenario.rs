@@ -183,6 +183,8 @@ pub struct Scenario {
     pub disks: usize,
     /// Whether the nodes keep records that Kafka would lose, as real nodes do (`Disk::has_safeguards`).
     pub has_safeguards: bool,
+    /// Whether a crash can lose the writes that a real node leaves to a worker (`Durability`).
+    pub has_disk_workers: bool,
     /// The time that a simulated disk takes for one fsync, in microseconds. It runs from a node's `Sync` request until
     /// the node receives `Synced`.
     pub fsync_us: u64,
@@ -295,6 +297,7 @@ impl Scenario {
             bandwidth: 0,
             disks: 1,
             has_safeguards: false,
+            has_disk_workers: false,
             fsync_us: 2000,
             job_us: 100,
             opens_at: Time::from_ms(5000),

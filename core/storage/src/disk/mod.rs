@@ -21,6 +21,23 @@ pub enum SyncTarget {
     Path(String),
 }
 
+/// What a crash may leave of a file that [`Disk::replace_with`] has replaced. The new content is always readable
+/// immediately, and durable after a sync of `SyncTarget::Path`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Durability {
+    /// The file is not synced, so a power loss may tear it.
+    None,
+    /// Like `None`, but a worker then syncs the file. Use it if the old content would be harmful after the changes that
+    /// follow, and a torn file would not.
+    Ordered,
+    /// A worker syncs the content and then renames it, so the file is never torn. Until then, even a process crash
+    /// leaves the old content beside the changes that followed.
+    Deferred,
+    /// The file is never torn, and keeps its place in the order of changes. The caller waits for its fsync, and for
+    /// the earlier replacements on its volume.
+    Blocking,
+}
+
 /// An error from a `Disk` operation. It holds plain data rather than an `io::Error`, so that it can be stored in a
 /// recording of a process and replayed.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
@@ -131,6 +148,10 @@ pub trait Disk {
     /// are synced before the rename, so that a power loss leaves either the old or the new file. The rename is durable
     /// only after the caller syncs `SyncTarget::Path`.
     fn replace(&mut self, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()>;
+    /// Like [`Self::replace`], but lets the disk leave the fsync to a worker.
+    fn replace_with(&mut self, path: &str, bytes: &[u8], durability: Durability) -> DiskResult<()> {
+        self.replace(path, bytes, durability != Durability::None)
+    }
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()>;
     /// Removes a file, or a directory recursively. A missing path is not an error.
     fn remove(&mut self, path: &str) -> DiskResult<()>;

@@ -1,12 +1,13 @@
 //! A conformance test of the `Disk` contract, which panics on a violation. Both implementations run it in their tests.
 
-use super::{Disk, DiskError};
+use super::{Disk, DiskError, Durability};
 
 /// Checks that `disk` obeys the `Disk` contract, and panics if it does not. The disk must be empty, and files are left
 /// on it afterwards.
 pub fn check(disk: &mut dyn Disk) {
     files_grow_and_shrink(disk);
     small_files_are_replaced_whole(disk);
+    unfinished_replacements_look_finished(disk);
     names(disk);
     modification_times(disk);
     let (total, usable) = disk.volume_bytes().expect("the size of the volume is known");
@@ -63,6 +64,27 @@ fn files_grow_and_shrink(disk: &mut dyn Disk) {
     let file = disk.open("orders-0/00.log").expect("it is still there");
     assert_eq!(disk.len(file), Ok(100_009));
     disk.close(file);
+}
+
+fn unfinished_replacements_look_finished(disk: &mut dyn Disk) {
+    for durability in [Durability::Deferred, Durability::Ordered] {
+        disk.replace_with("early/file", b"1", durability).expect("space");
+        disk.replace_with("early/file", b"2", durability).expect("space");
+        assert_eq!(disk.read("early/file").expect("written"), "2");
+        assert_eq!(disk.list("early").expect("a directory"), ["file"]);
+
+        disk.rename("early", "late").expect("a directory");
+        assert_eq!(disk.read("late/file").expect("renamed"), "2");
+
+        disk.replace_with("late/file", b"3", durability).expect("space");
+        let file = disk.open("late/file").expect("exists");
+        assert_eq!(disk.read_at(file, 0, 9).expect("open"), "3");
+        disk.close(file);
+
+        disk.replace_with("late/file", b"4", durability).expect("space");
+        disk.remove("late").expect("a directory");
+        assert!(disk.read("late/file").is_err());
+    }
 }
 
 fn small_files_are_replaced_whole(disk: &mut dyn Disk) {

@@ -6,8 +6,8 @@
 
 use super::partition_log::Log;
 use crate::{
-    disk::{Disk, DiskResult},
-    disposal::write_file,
+    disk::{Disk, DiskResult, Durability},
+    disposal::write_file_with,
 };
 
 impl Log {
@@ -15,9 +15,13 @@ impl Log {
     /// can be detected. Called when a segment is rolled or the log is closed.
     pub(super) fn checkpoint_aborted(&self, disk: &mut dyn Disk) -> DiskResult<()> {
         let text = self.last_abort_markers();
-        // No flush syncs this file, so a power loss could tear it at any later time.
-        let durable = !disk.replays_old_recording();
-        if text.is_empty() { Ok(()) } else { write_file(disk, &self.aborted_checkpoint(), text.as_bytes(), durable) }
+        if text.is_empty() {
+            return Ok(());
+        }
+
+        // No flush syncs this file, so a power loss could tear it at any later time. Recovery updates a stale one.
+        let durability = if disk.replays_old_recording() { Durability::None } else { Durability::Deferred };
+        write_file_with(disk, &self.aborted_checkpoint(), text.as_bytes(), durability)
     }
 
     /// Whether the `aborted-checkpoint` file is missing or damaged, or predates an abort marker.

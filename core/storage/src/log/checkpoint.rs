@@ -43,13 +43,18 @@ pub fn write_offsets<'a>(
     offsets: impl IntoIterator<Item = (&'a TopicPartition, i64)>,
     durable: bool,
 ) -> DiskResult<()> {
+    write_file(disk, path, format_offsets(offsets).as_bytes(), durable)
+}
+
+/// Returns the content that [`write_offsets`] writes.
+pub fn format_offsets<'a>(offsets: impl IntoIterator<Item = (&'a TopicPartition, i64)>) -> String {
     let mut count = 0;
     let mut lines = String::new();
     for (partition, offset) in offsets {
         writeln!(lines, "{} {} {offset}", partition.topic, partition.partition).expect("writing to a string");
         count += 1;
     }
-    write_file(disk, path, format!("0\n{count}\n{lines}").as_bytes(), durable)
+    format!("0\n{count}\n{lines}")
 }
 
 fn parse_offsets(bytes: &[u8]) -> Option<BTreeMap<TopicPartition, i64>> {

@@ -11,7 +11,7 @@ use lab_protocol::config::NodeConfig;
 use lab_server::node::log_dirs;
 use lab_storage::disk::{DiskResult, mount_of};
 
-use super::{FileDisk, disk_error};
+use super::{FileDisk, disk_error, removals::is_removed};
 
 impl FileDisk {
     /// Returns the disk of a node whose metadata log is in `root`. Creates no directory.
@@ -46,6 +46,9 @@ fn files_in(root: &Path, mount: &str) -> io::Result<Vec<(String, Bytes)>> {
     while let Some(dir) = dirs.pop() {
         for entry in fs::read_dir(dir)? {
             let path = entry?.path();
+            if is_removed(&path.file_name().unwrap_or_default().to_string_lossy()) {
+                continue;
+            }
             if path.is_dir() {
                 dirs.push(path);
                 continue;

@@ -10,7 +10,7 @@ use std::{
 
 use lab_storage::disk::{DiskError, DiskResult, SyncTarget};
 
-use super::{FileDisk, disk_error, lacks_descriptors};
+use super::{FileDisk, disk_error, lacks_descriptors, replacements::Replacements};
 
 /// The number of attempts, 10 ms apart, to open a file while the process is out of descriptors.
 const OPEN_ATTEMPTS: u32 = 1000;
@@ -22,7 +22,7 @@ pub struct SyncHandle(SyncWork);
 #[derive(Debug)]
 enum SyncWork {
     File(Arc<File>),
-    Path(PathBuf),
+    Path(PathBuf, Replacements),
     Failed(DiskError),
 }
 
@@ -31,8 +31,9 @@ impl SyncHandle {
     pub fn run(self) -> DiskResult<()> {
         match self.0 {
             SyncWork::File(file) => file.sync_data().map_err(disk_error),
-            SyncWork::Path(path) => {
-                match open_with_retry(&path) {
+            SyncWork::Path(path, replacements) => {
+                replacements.finish(&path).map_err(disk_error)?;
+                match retry_for_descriptors(|| File::open(&path)) {
                     Ok(file) => file.sync_all().map_err(disk_error)?,
                     // The file was renamed or removed. Syncing the directory makes that durable.
                     Err(error) if error.kind() == ErrorKind::NotFound => {}
@@ -51,7 +52,7 @@ impl FileDisk {
     pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
         let work = match target {
             SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),
-            SyncTarget::Path(path) => self.path(path).map(SyncWork::Path),
+            SyncTarget::Path(path) => self.path(path).map(|path| SyncWork::Path(path, self.replacements.clone())),
         };
         SyncHandle(work.unwrap_or_else(SyncWork::Failed))
     }
@@ -59,20 +60,20 @@ impl FileDisk {
 
 /// Fsyncs the parent directory of `path`, so that the file's creation, renaming or removal is durable.
 fn sync_directory(path: &Path) -> io::Result<()> {
-    match open_with_retry(path.parent().unwrap_or(Path::new("."))) {
+    match retry_for_descriptors(|| File::open(path.parent().unwrap_or(Path::new(".")))) {
         Ok(dir) => dir.sync_all(),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),
     }
 }
 
-/// Opens a file, retrying while descriptors are exhausted. Blocks, so call it only on a thread that may wait.
-fn open_with_retry(path: &Path) -> io::Result<File> {
+/// Calls `open`, retrying while descriptors are exhausted. Blocks, so call it only on a thread that may wait.
+pub(super) fn retry_for_descriptors<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
     for _ in 0..OPEN_ATTEMPTS {
-        match File::open(path) {
+        match open() {
             Err(error) if lacks_descriptors(&error) => std::thread::sleep(Duration::from_millis(10)),
             opened => return opened,
         }
     }
-    File::open(path)
+    open()
 }

@@ -168,7 +168,7 @@ pub(super) fn spawn<M: Viewed>(
     let (tell_done, done) = oneshot::channel();
     let name = plan.name;
     let body = move || {
-        let runtime = Builder::new_current_thread().enable_all().max_blocking_threads(4).build();
+        let runtime = Builder::new_current_thread().enable_all().build();
         let runtime = runtime.expect("an event loop can be created");
         LocalSet::new().block_on(&runtime, run(plan, start, inbox, tell_started));
         let _ = tell_done.send(());
@@ -190,7 +190,8 @@ async fn run<M: Viewed>(
     let mut journal = Journal::default();
     let mut watch: Option<Rc<RefCell<Watch>>> = None;
     let start = |ctx: &mut Ctx<'_>| Recorded::start(plan.recorder, ctx, start).map(Injector::new);
-    let driver = match Driver::start(plan.id, plan.disk, outbox, plan.clock, plan.limits, run_job, start) {
+    let disk = plan.disk.with_workers();
+    let driver = match Driver::start(plan.id, disk, outbox, plan.clock, plan.limits, run_job, start) {
         Ok(driver) => driver,
         Err(error) => return drop(tell_started.send(Err(error))),
     };

@@ -200,6 +200,7 @@ impl Scenario {
         choices.extend(of_node(&self.node_config, &otherwise.node_config).filter(of_nodes));
         choices.extend(self.kraft_version.map(|level| Choice::always("kraft.version", level)));
         choices.extend(self.has_safeguards.then(|| Choice::always("safeguards", "on")));
+        choices.extend(self.has_disk_workers.then(|| Choice::always("disk-workers", "on")));
         choices.extend(self.security.choices());
         choices
     }

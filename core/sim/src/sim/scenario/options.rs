@@ -18,8 +18,9 @@ use crate::{
     sim::limits::{MAX_BROKERS, MAX_CONTROLLERS, MAX_TOPIC_PARTITIONS},
 };
 
-const KNOWN: [&str; 20] = [
+const KNOWN: [&str; 21] = [
     "safeguards",
+    "disk-workers",
     "disks",
     "remote-storage",
     "authorizer",
@@ -110,7 +111,8 @@ impl Scenario {
             _ if Self::is_security_option(key) => return self.set_security_option(key, value),
             ("linger", _) => return self.set_of_all("linger.ms", value),
             ("safeguards", state @ ("on" | "off")) => self.has_safeguards = state == "on",
-            ("safeguards", _) => return Err(format!("{key}={value} is not a state; write on or off")),
+            ("disk-workers", state @ ("on" | "off")) => self.has_disk_workers = state == "on",
+            ("safeguards" | "disk-workers", _) => return Err(format!("{key}={value} is not a state; write on or off")),
             ("topics", "off") => self.topics.clear(),
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
             ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),

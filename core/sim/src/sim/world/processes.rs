@@ -32,6 +32,7 @@ impl World {
         node.disk.set_clock(now.wall_ms);
         let has_safeguards = self.scenario.has_safeguards;
         node.disk.set_safeguards(has_safeguards);
+        node.disk.set_workers(self.scenario.has_disk_workers);
         node.incarnation += 1;
         node.wake_at = None;
         node.parked.clear();

@@ -10,6 +10,7 @@ impl MemDisk {
     pub fn process_crash(&mut self) {
         self.evict_unwritten();
         self.handles.clear();
+        self.unfinished.clear();
         self.recount();
         self.mounted().for_each(Self::process_crash);
     }
@@ -22,6 +23,7 @@ impl MemDisk {
     pub fn power_loss(&mut self, rng: &mut fastrand::Rng) {
         self.evict_unwritten();
         self.handles.clear();
+        self.unfinished.clear();
         self.lost_writes_ms = self.clock_ms;
         let kept = random::index(rng, self.journal.len() + 1);
         self.sync_names(kept);
@@ -96,13 +98,7 @@ impl MemDisk {
     pub fn damage(&mut self, path: &str, bytes: Option<&[u8]>) {
         let volume = self.volume_at_mut(path);
         match bytes {
-            Some(bytes) => {
-                let file = volume.new_file(path);
-                let new = volume.files.get_mut(&file).expect("just made");
-                new.content.append(bytes);
-                new.set_synced();
-                volume.used += bytes.len() as u64;
-            }
+            Some(bytes) => volume.store(path, bytes, true),
             None => volume.unlink(path.into()),
         }
         volume.sync_names(usize::MAX);

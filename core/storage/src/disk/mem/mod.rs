@@ -10,14 +10,15 @@ mod faults;
 mod mounts;
 #[cfg(test)]
 mod tests;
+mod unfinished;
 
 use std::{collections::BTreeMap, ops::Range};
 
 use bytes::Bytes;
 use lab_common::sorted::SortedMap;
 
-use self::content::Content;
-use super::{Disk, DiskError, DiskResult, FileId, SyncTarget, mount_of};
+use self::{content::Content, unfinished::Unfinished};
+use super::{Disk, DiskError, DiskResult, Durability, FileId, SyncTarget, mount_of};
 
 /// An in-memory `Disk` for simulation, which loses unsynced data on a simulated power loss as a real disk does. Cloning
 /// is cheap, because file contents are copy-on-write.
@@ -56,6 +57,8 @@ pub struct MemDisk {
     /// Whether every change and every sync fails.
     read_only: bool,
     has_safeguards: bool,
+    has_workers: bool,
+    unfinished: Vec<Unfinished>,
     /// The latest value of `clock_ms` at which unsynced writes were lost.
     lost_writes_ms: Option<i64>,
     /// The other volumes, each with its path prefix. They store whole paths, and have no mounts of their own.
@@ -131,6 +134,7 @@ impl MemDisk {
     /// file written before the first call has no modification time.
     pub fn set_clock(&mut self, wall_ms: i64) {
         self.clock_ms = Some(wall_ms);
+        self.finish_overdue(wall_ms);
         self.mounted().for_each(|volume| volume.set_clock(wall_ms));
     }
 
@@ -179,6 +183,7 @@ impl MemDisk {
             }
             SyncTarget::Path(path) => {
                 self.check_broken(path)?;
+                self.finish(&|it| it.path == *path);
                 let Some(&file) = self.names.get(path) else {
                     // The path was renamed or removed. Syncing the directory makes that durable.
                     self.sync_names(usize::MAX);
@@ -236,6 +241,16 @@ impl MemDisk {
         let file = self.next_file;
         self.link(path.into(), file);
         file
+    }
+
+    fn store(&mut self, path: &str, bytes: &[u8], is_synced: bool) {
+        let file = self.new_file(path);
+        let new = self.files.get_mut(&file).expect("just made");
+        new.content.append(bytes);
+        if is_synced {
+            new.set_synced();
+        }
+        self.used += bytes.len() as u64;
     }
 
     fn sync_file(&mut self, file: u64) {
@@ -345,6 +360,7 @@ impl Disk for MemDisk {
     fn open(&mut self, path: &str) -> DiskResult<FileId> {
         let volume = self.volume_at_mut(path);
         volume.check_broken(path)?;
+        volume.finish_under(path);
         let file = match volume.names.get(path) {
             Some(&file) => file,
             None => volume.check_writable().map(|()| volume.new_file(path))?,
@@ -448,6 +464,9 @@ impl Disk for MemDisk {
     fn read(&self, path: &str) -> DiskResult<Bytes> {
         let volume = self.volume_at(path);
         volume.check_broken(path)?;
+        if let Some(unfinished) = volume.unfinished.iter().find(|it| it.path == path) {
+            return Ok(unfinished.content.clone());
+        }
         let file = volume.names.get(path).ok_or_else(|| DiskError::NotFound(path.into()))?;
         Ok(volume.files[file].content.read(0, usize::MAX))
     }
@@ -456,14 +475,21 @@ impl Disk for MemDisk {
         let volume = self.volume_at_mut(path);
         volume.check_broken(path)?;
         volume.check_space(bytes.len() as u64)?;
-        let file = volume.new_file(path);
-        let new = volume.files.get_mut(&file).expect("just made");
-        new.content.append(bytes);
         if durable {
-            new.set_synced();
+            volume.finish(&|_| true);
         }
-        volume.used += bytes.len() as u64;
+        volume.cancel_under(path);
+        volume.store(path, bytes, durable);
         Ok(())
+    }
+
+    fn replace_with(&mut self, path: &str, bytes: &[u8], durability: Durability) -> DiskResult<()> {
+        match durability {
+            Durability::Ordered | Durability::Deferred if self.has_workers => {
+                self.volume_at_mut(path).begin_replacement(path, bytes, durability)
+            }
+            _ => self.replace(path, bytes, durability != Durability::None),
+        }
     }
 
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()> {
@@ -474,6 +500,8 @@ impl Disk for MemDisk {
         if mount_of(from) != mount_of(to) {
             return Err(DiskError::Broken(format!("{from} and {to} are on different volumes")));
         }
+        volume.finish_under(from);
+        volume.finish_under(to);
         let moved: Vec<String> = volume.names_under(from);
         if moved.is_empty() {
             return Err(DiskError::NotFound(from.into()));
@@ -498,6 +526,7 @@ impl Disk for MemDisk {
         if !gone.is_empty() {
             volume.check_writable()?;
         }
+        volume.cancel_under(path);
         for path in gone {
             volume.unlink(path);
         }
@@ -511,7 +540,8 @@ impl Disk for MemDisk {
         let below =
             volume.names.range(prefix.clone()..).map(|(path, _)| path).take_while(|path| path.starts_with(&prefix));
         let mut names: Vec<String> = Vec::new();
-        for path in below {
+        let unfinished = volume.unfinished.iter().map(|it| &it.path).filter(|path| path.starts_with(&prefix));
+        for path in below.chain(unfinished) {
             let name = path[prefix.len()..].split('/').next().expect("split gives at least one");
             if names.last().is_none_or(|last| last != name) {
                 names.push(name.into());

@@ -193,3 +193,20 @@ fn replicas_share_what_is_equal_and_nothing_else() {
         assert_eq!(disks[at].read("a").unwrap(), contents[at]);
     }
 }
+
+#[test]
+fn a_crash_loses_only_the_deferred_replacements_that_no_worker_has_finished() {
+    let mut disk = MemDisk::new();
+    disk.set_workers(true);
+    suite::check(&mut disk);
+
+    disk.set_clock(0);
+    disk.replace_with("w/early", b"", Durability::Deferred).unwrap();
+    disk.set_clock(60_000);
+    disk.replace_with("w/lost", b"", Durability::Deferred).unwrap();
+    disk.replace_with("w/ordered", b"", Durability::Ordered).unwrap();
+    disk.replace_with("w/synced", b"", Durability::Deferred).unwrap();
+    disk.sync(&SyncTarget::Path("w/synced".into())).unwrap();
+    disk.process_crash();
+    assert_eq!(disk.list("w").unwrap(), ["early", "ordered", "synced"]);
+}
