@@ -5,6 +5,7 @@ use lab_sim::sim::{
     Scenario, World, read_action,
     survival::{self, Conditions},
 };
+use lab_storage::{disk::Disk, log::checkpoint::RECOVERY_POINT};
 
 /// A group that commits offsets, logs of several segments with index entries, and a retention check in each start.
 const CLUSTER: &str = "groups,quiet,safeguards=on,partitions=1,min=1,offsets.topic.num.partitions=1,metadata.max.idle.interval.ms=5000,\
@@ -88,6 +89,23 @@ fn one_node_after_a_clean_stop() {
 #[test]
 fn one_node_after_a_crash() {
     search(ONE_NODE, true, 100);
+}
+
+#[test]
+fn one_node_after_a_crash_during_its_periodic_checkpoint() {
+    let mut world = written(&format!("{ONE_NODE},disk-workers=on"), &[]);
+    let is_unfinished = |world: &World| {
+        let disk = world.disk(NodeId(1)).unwrap();
+        disk.read(RECOVERY_POINT).ok() != disk.synced(RECOVERY_POINT, 0).map(|(_, bytes)| bytes)
+    };
+    // The first checkpoint precedes the flush of the rolled segments, so only the second has new offsets.
+    for _ in 0..120 {
+        if is_unfinished(&world) {
+            return search_in(world, Conditions { is_crash: true, ..Conditions::default() }, 100);
+        }
+        world.run_for(1000);
+    }
+    panic!("the broker has waited for its checkpoint's fsync");
 }
 
 #[test]
