@@ -1,20 +1,19 @@
 //! `cargo xtask bench`: prints measurements and ratios. No result fails the build.
 //!
 //! If Java is installed, Apache Kafka is measured in the same run for comparison. `docs/evidence/performance.md` has
-//! the methods, and `one`, `three`, `security` and `features` each replace their page in `docs/results`.
+//! the methods, and `sim`, `one`, `three`, `workloads` and `security` each replace their page in `docs/results`.
 
 mod alternate;
 mod browse;
 #[cfg(feature = "browser")]
 mod browser;
-mod cleaner;
 mod client;
 pub mod cluster;
 mod coordinator;
 mod floor;
 mod groups;
 mod metrics;
-mod modern_groups;
+mod options;
 mod partitions;
 mod request;
 mod security;
@@ -25,13 +24,17 @@ mod throughput;
 mod tiered;
 mod transactions;
 pub mod usage;
+mod workloads;
 
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
 use xshell::cmd;
 
-use self::Bench::{Printed, Recorded};
+use self::{
+    Bench::{Printed, Recorded, Rows},
+    options::Options,
+};
 use crate::{
     lab::{self, Build},
     peer,
@@ -41,28 +44,32 @@ use crate::{
 /// A benchmark, as a function of the `kafka-lab` binary.
 enum Bench {
     Printed(fn(&Path) -> Result<()>),
-    /// Returns a table for `docs/results/bench-NAME.md`, which gets this title.
-    Recorded(&'static str, fn(&Path) -> Result<String>),
+    /// Prints and returns a table for `docs/results/bench-NAME.md`, which gets this title.
+    Recorded(&'static str, Table),
+    /// The rows of `workloads` that match these patterns.
+    Rows(&'static str),
 }
+
+type Table = fn(&Path, &Options) -> Result<String>;
 
 /// All benchmarks by name, in the order in which they run.
 const ALL: &[(&str, Bench)] = &[
     ("size", Printed(|_| size::size())),
-    ("sim", Printed(simulator::simulator)),
+    ("sim", Recorded("The simulator's cost for each frame", simulator::simulator)),
     #[cfg(feature = "browser")]
     ("scenes", Printed(browser::scenes::scenes)),
     #[cfg(feature = "browser")]
     ("chromium", Printed(browser::page::chromium)),
     ("startup", Printed(startup::startup)),
-    ("one", Recorded("Throughput of one node", |binary| throughput::throughput(binary, 1))),
-    ("three", Recorded("Throughput of three nodes", |binary| throughput::throughput(binary, 3))),
-    ("features", Recorded("Groups, transactions, compaction and many partitions", features)),
+    ("one", Recorded("Throughput of one node", |binary, options| throughput::throughput(binary, options, 1))),
+    ("three", Recorded("Throughput of three nodes", |binary, options| throughput::throughput(binary, options, 3))),
+    ("workloads", Recorded("CPU time, memory and latency by workload", workloads::workloads)),
     ("groups", Printed(groups::groups)),
-    ("modern-groups", Printed(modern_groups::modern_groups)),
+    ("modern-groups", Rows("members-*,share-*")),
     ("transactions", Printed(transactions::transactions)),
     ("coordinator", Printed(coordinator::coordinator)),
-    ("security", Recorded("Throughput with TLS, SASL and ACLs", |binary| security::security(binary, &security::FULL))),
-    ("cleaner", Printed(cleaner::cleaner)),
+    ("security", Recorded("Throughput with TLS, SASL and ACLs", security::security)),
+    ("cleaner", Rows("compact-*")),
     ("tiered", Printed(tiered::tiered)),
     ("metrics", Printed(metrics::metrics)),
     ("browse", Printed(browse::browse)),
@@ -70,20 +77,17 @@ const ALL: &[(&str, Bench)] = &[
     ("partitions-large", Printed(partitions::large)),
 ];
 
-/// The benchmarks that `features` runs, and whose output it records on one page.
-const FEATURES: [&str; 8] =
-    ["sim", "groups", "modern-groups", "transactions", "coordinator", "cleaner", "metrics", "partitions"];
-
-/// Runs the named benchmarks, or all of them. `--binary PATH` uses that kafka-lab binary instead of building one.
-/// `security --short` only checks that this benchmark runs.
+/// Runs the named benchmarks, or all of them.
 pub fn bench(args: &[String]) -> Result<()> {
+    let known = ALL.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
+    if args.iter().any(|arg| arg == "--help") {
+        println!("{}\n\nBenchmarks: {known}", options::HELP);
+        return Ok(());
+    }
+
     ensure!(cfg!(target_os = "linux"), "the benchmarks read CPU time and memory from /proc, which only Linux has");
-    let (mut names, binary) = match args.iter().position(|name| name == "--binary") {
-        Some(at) => ([&args[..at], &args[args.len().min(at + 2)..]].concat(), args.get(at + 1)),
-        None => (args.to_vec(), None),
-    };
-    let is_short = names == ["security", "--short"];
-    names.truncate(if is_short { 1 } else { names.len() });
+    let options = Options::parse(args)?;
+    let names = &options.names;
     let unknown = names.iter().find(|name| ALL.iter().all(|(known, _)| known != name));
     // Only a build with the feature `browser` has all benchmarks.
     if !cfg!(feature = "browser") && (names.is_empty() || unknown.is_some()) {
@@ -93,55 +97,43 @@ pub fn bench(args: &[String]) -> Result<()> {
         );
     }
     if let Some(unknown) = unknown {
-        let known: Vec<&str> = ALL.iter().map(|(name, _)| *name).collect();
-        bail!("unknown benchmark {unknown}; choose from {}", known.join(", "));
+        bail!("unknown benchmark {unknown}; choose from {known}");
     }
     // `scenes` is the quick part of `chromium`.
     let is_named =
         |name: &str| names.iter().any(|selected| selected == name || (selected == "chromium" && name == "scenes"));
-    let selected = || ALL.iter().filter(|(name, _)| (names.is_empty() && !FEATURES.contains(name)) || is_named(name));
-    // A result must not pass for that of the distributed build. The path means nothing on another machine.
-    let options = if binary.is_some() { " --binary PATH" } else { "" };
+    let selected =
+        || ALL.iter().filter(|(name, bench)| (names.is_empty() && !matches!(bench, Rows(_))) || is_named(name));
     // Only these benchmarks need the web page.
-    let binary = if let Some(binary) = binary {
-        binary.into()
+    let binary = if let Some(binary) = &options.binary {
+        binary.clone()
     } else if selected().any(|(name, _)| ["size", "scenes", "chromium"].contains(name)) {
         lab::build(Build::Dist)?
     } else {
         lab::build_for_clients(Build::Dist)?
     };
-    if is_short {
-        return security::security(&binary, &security::SHORT).map(drop);
-    }
+
     selected().try_for_each(|(name, bench)| match bench {
         Printed(run) => run(&binary),
-        Recorded(title, run) => record(name, options, title, &binary, *run),
+        Recorded(_, run) if options.is_partial() => run(&binary, &options).map(drop),
+        Recorded(title, run) => record(name, &options, title, &binary, *run),
+        Rows(patterns) => workloads::workloads(&binary, &options.with_rows(patterns)).map(drop),
     })
 }
 
 /// Runs the benchmark `name` on `binary`, and writes its table and the measured versions to its page of results.
-fn record(name: &str, options: &str, title: &str, binary: &Path, run: fn(&Path) -> Result<String>) -> Result<()> {
+fn record(name: &str, options: &Options, title: &str, binary: &Path, run: Table) -> Result<()> {
     let origin = Origin::if_committed();
     let sh = xshell::Shell::new()?;
-    let version = cmd!(sh, "{binary} --version").quiet().read()?;
-    let table =
-        format!("The binary is `{version}`, and the reference is Apache Kafka {}.\n\n{}", peer::VERSION, run(binary)?);
-    match origin {
-        Some(origin) => origin.record(&format!("bench-{name}"), title, &format!("bench {name}{options}"), &table)?,
-        None => print!("{table}"),
+    let version = |binary: &Path| cmd!(sh, "{binary} --version").quiet().read();
+    let mut versions = format!("The binary is `{}`", version(binary)?);
+    if name != "sim" {
+        versions += &format!(", and the reference is Apache Kafka {}", peer::VERSION);
     }
-    Ok(())
-}
+    if let Some(baseline) = &options.baseline {
+        versions += &format!(". The baseline is `{}`", version(baseline)?);
+    }
 
-/// Runs each of [`FEATURES`] in a process of its own, and returns their output as Markdown.
-fn features(binary: &Path) -> Result<String> {
-    let sh = xshell::Shell::new()?;
-    let xtask = std::env::current_exe()?;
-    let mut page = String::new();
-    for name in FEATURES {
-        let output = cmd!(sh, "{xtask} bench {name} --binary {binary}").quiet().read()?;
-        println!("{output}");
-        page += &format!("## `{name}`\n\n```text\n{output}\n```\n\n");
-    }
-    Ok(page)
+    let body = format!("{versions}.\n\n{}", run(binary, options)?);
+    origin.map_or(Ok(()), |origin| origin.record(&format!("bench-{name}"), title, &options.command(name), &body))
 }

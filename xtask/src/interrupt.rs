@@ -20,6 +20,13 @@ static CAME: LazyLock<Arc<AtomicBool>> = LazyLock::new(Default::default);
 /// Installs handlers for SIGINT and SIGTERM. The first signal then only sets a flag, so that the task can shut down
 /// cleanly. A second one exits immediately.
 pub fn listen() -> Result<()> {
+    // A second set of handlers would take the first signal for the second.
+    static IS_LISTENING: AtomicBool = AtomicBool::new(false);
+    let was_listening = IS_LISTENING.swap(true, Ordering::SeqCst);
+    if was_listening {
+        return Ok(());
+    }
+
     for signal in [SIGINT, SIGTERM] {
         // The order matters: the shutdown handler must see the flag unset on the first signal.
         flag::register_conditional_shutdown(signal, STATUS, CAME.clone())?;

@@ -151,6 +151,8 @@ impl Peer {
                 java(libs, "kafka.tools.StorageTool").args(["format", "-t", id.trim(), "-c"]).arg(&file).output()?;
             ensure!(format.status.success(), "kafka-storage format: {}", String::from_utf8_lossy(&format.stderr));
             let mut node = Command::new("java");
+            // A benchmark subtracts the CPU time of the compiler threads, so they must not exit.
+            node.arg("-XX:-UseDynamicNumberOfCompilerThreads");
             node.args(["-Xms512m", "-Xmx512m", "-XX:+UseG1GC", "-cp"]).arg(libs.join("*"));
             node.args(["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "kafka.Kafka"]).arg(&file);
             nodes.push(node.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?);

@@ -72,7 +72,7 @@ fn is_level(rates: &[f64]) -> bool {
 }
 
 /// Formats `values` as their median and, if there are several, their range.
-fn with_range(values: &[f64]) -> String {
+pub(super) fn with_range(values: &[f64]) -> String {
     let (least, most) = values.iter().fold((f64::MAX, f64::MIN), |(a, b), value| (a.min(*value), b.max(*value)));
     let digits = if median(values) < 10.0 { 2 } else { 0 };
     let range = if values.len() > 1 { format!(" ({least:.digits$} to {most:.digits$})") } else { String::new() };

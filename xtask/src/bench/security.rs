@@ -7,19 +7,20 @@ use anyhow::Result;
 use super::{
     alternate::{self, Client, DELETE_IMMEDIATELY, System},
     cluster::{Cluster, LabCluster, create_topic, free_range, wait_port},
+    options::Options,
 };
 use crate::peer::{self, Peer};
 
 /// How long the benchmark runs.
-pub(super) struct Effort {
+struct Effort {
     warms_up: bool,
     records: u64,
     quota_seconds: u64,
 }
 
 /// Kafka's quota window spans 11 samples of a second, so the quota is measured over ten windows.
-pub(super) const FULL: Effort = Effort { warms_up: true, records: 3_000_000, quota_seconds: 110 };
-pub(super) const SHORT: Effort = Effort { warms_up: false, records: 20_000, quota_seconds: 5 };
+const FULL: Effort = Effort { warms_up: true, records: 3_000_000, quota_seconds: 110 };
+const SHORT: Effort = Effort { warms_up: false, records: 20_000, quota_seconds: 5 };
 
 const QUOTA_BYTES_PER_SECOND: u64 = 2_000_000;
 const QUOTA_RECORD_BYTES: u64 = 1000;
@@ -28,7 +29,8 @@ const LISTENERS: [&str; 3] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT"];
 const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 
 /// Returns the table of results.
-pub(super) fn security(binary: &Path, effort: &Effort) -> Result<String> {
+pub(super) fn security(binary: &Path, options: &Options) -> Result<String> {
+    let effort = if options.is_short { &SHORT } else { &FULL };
     let files = tempfile::tempdir()?;
     write_files(binary, files.path())?;
     let system = |name, port: u16, pids| System { name, bootstrap: format!("127.0.0.1:{port}"), pids };
@@ -50,7 +52,7 @@ pub(super) fn security(binary: &Path, effort: &Effort) -> Result<String> {
 }
 
 /// Writes a CA and a key store, which `up --secure` generates, and the client properties of each listener to `dir`.
-fn write_files(binary: &Path, dir: &Path) -> Result<()> {
+pub(super) fn write_files(binary: &Path, dir: &Path) -> Result<()> {
     let cluster = LabCluster::up_at(binary, 1, free_range()?, &["--secure"], &[])?;
     fs::copy(cluster.dir().join("credentials/ca.pem"), dir.join("ca.pem"))?;
     fs::copy(cluster.dir().join("node-1/keystore.pem"), dir.join("keystore.pem"))?;

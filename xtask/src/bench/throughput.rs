@@ -8,18 +8,23 @@ use super::{
     alternate::{self, Client, DELETE_IMMEDIATELY, RUNS, System},
     cluster::{LabCluster, create_topic, wait_port},
     floor,
+    options::Options,
     usage::rss_mib,
 };
-use crate::peer::{self, Peer};
+use crate::peer::Peer;
 
 const RECORDS: u64 = 3_000_000;
 
 /// Benchmarks a cluster of `nodes` nodes, for Kafka Lab and, if available, Apache Kafka. The load is `kafka-lab perf`
 /// with 100-byte records and `acks=all`. Returns the table of results.
-pub fn throughput(binary: &Path, nodes: usize) -> Result<String> {
+pub(super) fn throughput(binary: &Path, options: &Options, nodes: usize) -> Result<String> {
     let lab = LabCluster::up(binary, nodes)?;
-    let kafka = peer::jars()?.map(|libs| Peer::up_with(&libs, nodes, &[DELETE_IMMEDIATELY])).transpose()?;
+    let baseline = options.baseline.as_ref().map(|binary| LabCluster::up(binary, nodes)).transpose()?;
+    let kafka = options.kafka_jars()?.map(|libs| Peer::up_with(&libs, nodes, &[DELETE_IMMEDIATELY])).transpose()?;
     let mut systems = vec![System { name: "Kafka Lab", bootstrap: lab.bootstrap.clone(), pids: lab.pids()? }];
+    if let Some(baseline) = &baseline {
+        systems.push(System { name: "Baseline", bootstrap: baseline.bootstrap.clone(), pids: baseline.pids()? });
+    }
     if let Some(kafka) = &kafka {
         wait_port(&kafka.bootstrap)?;
         systems.push(System { name: "Apache Kafka", bootstrap: kafka.bootstrap.clone(), pids: kafka.pids() });

@@ -1,28 +1,61 @@
 //! Process resource usage, as reported by the kernel.
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
+
+/// The positions of `utime` and `cutime` after the name in a `stat` file. The system time follows each.
+const OWN_TIME: usize = 11;
+const CHILDREN_TIME: usize = 13;
 
 /// Returns the total user and system CPU time that the processes have used so far, in seconds.
 pub fn cpu_seconds(pids: &[u32]) -> f64 {
-    pids.iter().filter_map(|pid| cpu_seconds_in(&format!("/proc/{pid}/stat"))).sum()
+    pids.iter().filter_map(|pid| cpu_seconds_in(&format!("/proc/{pid}/stat"), OWN_TIME)).sum()
+}
+
+/// Like [`cpu_seconds`], but not rounded to ticks of 10 ms. Threads that have exited are included.
+pub(super) fn precise_cpu_seconds(pids: &[u32]) -> Result<f64> {
+    let mut seconds = 0.0;
+    for pid in pids {
+        // The ID that `clock_getcpuclockid` returns on Linux. Calling that function would not compile on macOS.
+        let clock = ((!pid << 3) | 2) as libc::clockid_t;
+        let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+        // SAFETY: The call writes only to `time`, and rejects an invalid clock.
+        let status = unsafe { libc::clock_gettime(clock, &raw mut time) };
+        ensure!(status == 0, "cannot read the CPU time of process {pid}: {}", std::io::Error::last_os_error());
+        seconds += time.tv_sec as f64 + time.tv_nsec as f64 / 1e9;
+    }
+    Ok(seconds)
+}
+
+/// Returns the CPU time of all child processes that have been waited for, in seconds.
+pub(super) fn children_cpu_seconds() -> Result<f64> {
+    cpu_seconds_in("/proc/self/stat", CHILDREN_TIME).context("cannot read the children's CPU time from /proc")
 }
 
 /// Returns the user and system CPU time that the calling thread has used so far, in seconds.
 pub(super) fn thread_cpu_seconds() -> Result<f64> {
-    cpu_seconds_in("/proc/thread-self/stat").context("cannot read the thread's CPU time from /proc")
+    cpu_seconds_in("/proc/thread-self/stat", OWN_TIME).context("cannot read the thread's CPU time from /proc")
 }
 
-fn cpu_seconds_in(stat_file: &str) -> Option<f64> {
+fn cpu_seconds_in(stat_file: &str, field: usize) -> Option<f64> {
     let stat = std::fs::read_to_string(stat_file).ok()?;
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-    let ticks = fields.get(11)?.parse::<f64>().ok()? + fields.get(12)?.parse::<f64>().ok()?;
+    let ticks = fields.get(field)?.parse::<f64>().ok()? + fields.get(field + 1)?.parse::<f64>().ok()?;
     Some(ticks / 100.0)
 }
 
 pub fn rss_mib(pids: &[u32]) -> f64 {
+    memory_mib(pids, "VmRSS:")
+}
+
+/// Returns the sum of the processes' peaks of resident memory.
+pub(super) fn peak_mib(pids: &[u32]) -> f64 {
+    memory_mib(pids, "VmHWM:")
+}
+
+fn memory_mib(pids: &[u32], field: &str) -> f64 {
     let kib = pids.iter().filter_map(|pid| {
         let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-        status.lines().find_map(|l| l.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.trim().parse::<f64>().ok())
+        status.lines().find_map(|l| l.strip_prefix(field)?.trim().strip_suffix(" kB")?.trim().parse::<f64>().ok())
     });
     kib.sum::<f64>() / 1024.0
 }
