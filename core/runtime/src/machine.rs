@@ -12,7 +12,7 @@ pub use lab_common::{
 };
 use lab_protocol::release::Release;
 pub use lab_storage::disk::Part;
-use lab_storage::disk::{Disk, DiskError, SyncTarget};
+use lab_storage::disk::{Disk, DiskError, FileSlice, SyncTarget};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -51,6 +51,8 @@ pub enum Input {
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
     /// The completion of an [`Output::Remote`].
     RemoteDone { token: Token, result: RemoteResult },
+    /// The completion of an [`Output::Load`], with a result for each slice.
+    Loaded { token: Token, results: Vec<Result<(), DiskError>> },
 }
 
 /// An effect requested by a state machine. The driver executes outputs in order.
@@ -120,6 +122,12 @@ pub enum Output {
     Remote {
         token: Token,
         request: RemoteRequest,
+    },
+    /// Read `slices` into the page cache, after [`Disk::read_cached`] has missed them. A slice may extend beyond its
+    /// file. The driver responds with exactly one `Input::Loaded` that carries the same `token`.
+    Load {
+        token: Token,
+        slices: Vec<FileSlice>,
     },
 }
 

@@ -309,7 +309,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Replication,
-        "One log is compacted at a time, as fast as the disk allows: log.cleaner.threads and log.cleaner.io.max.bytes.per.second are stored and have no effect.",
+        "One log is compacted at a time, as fast as the disk allows: log.cleaner.threads and log.cleaner.io.max.bytes.per.second are stored and have no effect. Compaction and a coordinator's loading read on the event loop, so a page cache miss delays all clients. Fetch, ShareFetch and ListOffsets use worker threads, if Linux offers non-blocking reads for the file system.",
     ),
     choice(
         Area::Replication,

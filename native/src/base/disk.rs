@@ -3,9 +3,11 @@
 
 mod background;
 mod mounts;
+pub(crate) mod page_cache;
 mod removals;
 mod replacements;
 mod reserve;
+mod slices;
 mod sync;
 
 use std::{
@@ -20,7 +22,7 @@ use std::{
 
 use bytes::Bytes;
 use lab_common::sorted::SortedMap;
-use lab_storage::disk::{Disk, DiskError, DiskResult, Durability, FileId, FileSlice, mount_of};
+use lab_storage::disk::{Disk, DiskError, DiskResult, Durability, FileId, mount_of};
 
 use background::Workers;
 use replacements::Replacements;
@@ -100,26 +102,6 @@ impl FileDisk {
 
     pub fn root(&self) -> &Path {
         &self.root
-    }
-
-    /// Returns the open file that contains the byte range `slice`, for a zero-copy send. Returns `None` if the file is
-    /// closed, or was truncated since the slice was created.
-    pub fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
-        let (file, handle) = self.opened(slice.file).ok()?;
-        (file.generation == slice.generation).then_some(handle)
-    }
-
-    /// Reads the byte range `slice` of a file. Fails if the file was truncated since the slice was created, because the
-    /// bytes may have changed.
-    pub fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {
-        if self.file(slice.file)?.generation != slice.generation {
-            return Err(DiskError::Broken("the file was truncated before it could be read".into()));
-        }
-        let bytes = self.read_at(slice.file, slice.position, slice.len as usize)?;
-        if bytes.len() != slice.len as usize {
-            return Err(DiskError::Broken("the file is shorter than expected".into()));
-        }
-        Ok(bytes)
     }
 
     fn number(&self, id: FileId) -> DiskResult<usize> {
@@ -309,20 +291,11 @@ impl Disk for FileDisk {
     }
 
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes> {
-        let (open, handle) = self.opened(file)?;
-        let left = usize::try_from(open.len.saturating_sub(position)).unwrap_or(usize::MAX);
-        let mut bytes = vec![0; len.min(left)];
-        let mut filled = 0;
-        while filled < bytes.len() {
-            match handle.read_at(&mut bytes[filled..], position + filled as u64) {
-                Ok(0) => break,
-                Ok(n) => filled += n,
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) => return Err(disk_error(error)),
-            }
-        }
-        bytes.truncate(filled);
-        Ok(bytes.into())
+        self.read_with(File::read_at, file, position, len)
+    }
+
+    fn read_cached(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes> {
+        self.read_with(page_cache::read, file, position, len)
     }
 
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()> {

@@ -19,12 +19,12 @@ use lab_runtime::{
 use lab_storage::log::{LookupError, TimestampOffset};
 
 use super::{Broker, api::Api, dedup::Deduplicator};
-use crate::replica::PartitionKey;
+use crate::replica::{PartitionKey, loads::Attempt};
 
 const CONSUMER_REPLICA: i32 = -1;
 const DEBUGGING_REPLICA: i32 = -2;
 
-/// A request whose lookups by time wait for remote storage (`DelayedRemoteListOffsets`, KIP-1075).
+/// A request whose lookups by time wait for the disk, or for remote storage (`DelayedRemoteListOffsets`, KIP-1075).
 #[derive(Clone, Debug)]
 pub(super) struct DelayedListOffsets {
     pub reply: Reply,
@@ -39,7 +39,7 @@ pub(super) struct DelayedListOffsets {
 /// The result of a lookup.
 enum Lookup {
     Done(Option<TimestampOffset>),
-    /// Remote storage is being read.
+    /// The disk or remote storage is being read.
     Pending,
 }
 
@@ -115,13 +115,15 @@ impl Broker {
     }
 
     /// Performs the lookups of `request` that have no result yet, and responds unless some must wait. Those that are
-    /// still waiting at the deadline get REQUEST_TIMED_OUT.
-    fn continue_list_offsets(&mut self, ctx: &mut Ctx, mut request: DelayedListOffsets) {
+    /// still waiting for remote storage at the deadline get REQUEST_TIMED_OUT.
+    pub(super) fn continue_list_offsets(&mut self, ctx: &mut Ctx, mut request: DelayedListOffsets) {
         let version = request.reply.version;
+        let conn = request.reply.conn;
+        let attempt = self.replicas.loads.begin(conn);
         request.waiting.retain(|(topic, partition, requested)| {
             let topic = &mut request.response.topics[*topic];
             let result = &mut topic.partitions[*partition];
-            match self.fetch_offset_for_timestamp(ctx, &topic.name, requested, request.asker, version) {
+            match self.fetch_offset_for_timestamp(ctx, &attempt, &topic.name, requested, request.asker, version) {
                 Ok(Lookup::Pending) => return true,
                 Ok(Lookup::Done(Some(found))) => {
                     result.error_code = 0;
@@ -136,6 +138,12 @@ impl Broker {
             }
             false
         });
+
+        self.replicas.loads.end(ctx.out, conn, attempt);
+        if !request.waiting.is_empty() && self.replicas.loads.is_waiting(conn) {
+            self.loading_offsets.insert(conn, request);
+            return;
+        }
         match &mut self.remote {
             Some(remote) if !request.waiting.is_empty() && ctx.now.mono < request.deadline => {
                 remote.list_offsets.push(request)
@@ -153,6 +161,7 @@ impl Broker {
     fn fetch_offset_for_timestamp(
         &mut self,
         ctx: &mut Ctx,
+        attempt: &Attempt,
         topic: &str,
         requested: &ListOffsetsPartition,
         (replica_id, read_committed): (i32, bool),
@@ -199,9 +208,12 @@ impl Broker {
             EARLIEST_PENDING_UPLOAD if highest_remote < 0 && start < local_start => return Ok(Lookup::Done(None)),
             EARLIEST_PENDING_UPLOAD => with_epoch(start.max(highest_remote + 1)),
             // As in Kafka, only the local segments are searched.
-            MAX_TIMESTAMP => log.offset_of_max_timestamp(ctx.disk).map_err(broken)?,
+            MAX_TIMESTAMP => match attempt.search(ctx.disk, |disk| log.offset_of_max_timestamp(disk)) {
+                Some(found) => found.map_err(broken)?,
+                None => return Ok(Lookup::Pending),
+            },
             ..0 => unreachable!("the version check rejects other negative timestamps"),
-            timestamp => match self.replicas.offset_for_timestamp(ctx, partition.key, timestamp)? {
+            timestamp => match self.replicas.attempt_offset_for_timestamp(ctx, attempt, partition.key, timestamp)? {
                 Some(found) => found,
                 None => return Ok(Lookup::Pending),
             },

@@ -73,7 +73,7 @@ mod tests;
 use std::sync::Arc;
 
 use lab_common::{
-    id::Token,
+    id::{ConnId, Token},
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::config::NodeConfig;
@@ -147,6 +147,8 @@ pub struct Broker {
     validating: SortedMap<Token, PendingValidation>,
     /// The config changes whose TLS stores a background job is checking, keyed by the token of that job.
     checking_stores: SortedMap<Token, alter_configs::PendingChange>,
+    /// The ListOffsets requests that wait for the disk.
+    loading_offsets: SortedMap<ConnId, list_offsets::DelayedListOffsets>,
 
     producer_ids: ProducerIds,
     groups: GroupCoordinator,
@@ -197,6 +199,7 @@ impl Broker {
             remote: remote::Remote::new(&config),
             validating: SortedMap::new(),
             checking_stores: SortedMap::new(),
+            loading_offsets: SortedMap::new(),
             producer_ids: ProducerIds::default(),
             groups: GroupCoordinator::new(Arc::clone(&config), now),
             transactions: Transactions::new(&config, now),
@@ -293,6 +296,7 @@ impl Machine for Broker {
                 }
             }
             Input::RemoteDone { token, result } => self.remote_done(ctx, token, result),
+            Input::Loaded { token, results } => self.resume_search(ctx, token, results),
             Input::Shutdown => self.begin_shutdown(ctx),
             Input::Writable { .. } | Input::Command(_) => {}
         }

@@ -1,12 +1,25 @@
 //! Connects the replica manager to the broker. Drives the manager's fetchers and timers, sends its AlterPartition
 //! requests, and responds to the delayed requests that it completes.
 
-use lab_common::id::ConnId;
+use lab_common::id::{ConnId, Token};
 use lab_protocol::wire::{delete_records::DeleteRecordsRequest, fetch::FetchRequest};
 use lab_runtime::machine::{Ctx, Input, Time};
+use lab_storage::disk::DiskResult;
 
 use super::{Broker, component::Component, controller_requests::Purpose};
 use crate::replica::manager::CompletedResponse;
+
+impl Broker {
+    /// Continues the request that has waited for the load `token`.
+    pub(super) fn resume_search(&mut self, ctx: &mut Ctx, token: Token, results: Vec<DiskResult<()>>) {
+        let Some(conn) = self.replicas.loads.complete(token, results) else { return };
+        self.replicas.resume_fetch(ctx, &self.image, conn);
+        self.resume_share_fetch(conn);
+        if let Some(request) = self.loading_offsets.remove(&conn) {
+            self.continue_list_offsets(ctx, request);
+        }
+    }
+}
 
 pub(super) struct ReplicasComponent;
 
@@ -21,6 +34,7 @@ impl Component for ReplicasComponent {
 
     fn cancel_requests(&self, broker: &mut Broker, conn: ConnId) {
         broker.replicas.handle_disconnect(conn);
+        broker.loading_offsets.remove(&conn);
     }
 
     fn tick(&self, broker: &mut Broker, ctx: &mut Ctx) {

@@ -2,12 +2,16 @@
 //!
 //! A delayed fetch is stored in `purgatory.rs` and completed here, in `fetch_is_ready` and `complete_parked_fetch`.
 
+mod cold;
 mod plan;
 mod remote;
 
 use std::cmp::Ordering;
 
-use lab_common::{bug, id::NodeId};
+use lab_common::{
+    bug,
+    id::{ConnId, NodeId},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     fetch::{
@@ -29,6 +33,7 @@ pub use self::plan::{FetchPlan, PlannedPartition, Replica};
 use super::{
     PartitionKey,
     leader::FollowerFetch,
+    loads::Attempt,
     manager::{CompletedResponse, ReplicaManager},
     partition::Partition,
     purgatory::ParkedFetch,
@@ -125,14 +130,14 @@ impl ReplicaManager {
     /// Executes the Fetch request in `plan`. If the request comes from a follower, also records the follower's
     /// progress. The response is queued for `take_responses`, either now or once there is enough data or `max_wait_ms`
     /// has passed.
-    pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
+    pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
         #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.assert_idle_unchanged(ctx.disk, image, &plan));
         self.leader_quota.measure(ctx.now.mono);
         if let Some(replica) = plan.replica.filter(|_| self.has_doubts) {
             plan.partitions.iter().for_each(|planned| self.hear(replica.id, planned));
         }
-        let slices = self.read(ctx.disk, image, &plan);
+        let slices = self.read(ctx, image, &plan, reply.conn);
         if let Some(replica) = plan.replica {
             for (planned, slice) in plan.partitions.iter().zip(&slices) {
                 let is_valid = !slice.urgent;
@@ -142,6 +147,22 @@ impl ReplicaManager {
                 }
             }
         }
+        let deadline = ctx.now.mono.plus_ms(max_wait_ms);
+        self.respond_or_park(ctx, image, ParkedFetch { reply, deadline, plan }, slices);
+    }
+
+    /// Responds with `slices`, unless the fetch must wait for the disk, remote storage or more records.
+    fn respond_or_park(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        fetch: ParkedFetch,
+        slices: Vec<PartitionRead>,
+    ) {
+        if self.loads.is_waiting(fetch.reply.conn) {
+            return self.park_for_load(ctx, fetch);
+        }
+        let ParkedFetch { reply, deadline, mut plan } = fetch;
         if let Some(remote) = self.remote.as_ref().filter(|_| slices.iter().any(|slice| slice.remote.is_some())) {
             let deadline = ctx.now.mono.plus_ms(remote.settings.fetch_max_wait_ms);
             return self.continue_remote_fetch(ctx, image, ParkedFetch { reply, deadline, plan }, slices);
@@ -150,7 +171,7 @@ impl ReplicaManager {
         let urgent = slices.iter().any(|s| s.urgent);
         // An incremental session always has partitions, even if all are idle.
         let nothing_to_wait_for = plan.partitions.is_empty() && !plan.session.incremental;
-        if max_wait_ms == 0 || nothing_to_wait_for || urgent || bytes >= plan.min_bytes {
+        if deadline <= ctx.now.mono || nothing_to_wait_for || urgent || bytes >= plan.min_bytes {
             return self.finish_fetch(ctx, image, plan, reply, slices);
         }
         plan.behind = (0..slices.len()).filter(|&at| slices[at].position.is_lt()).collect();
@@ -158,21 +179,29 @@ impl ReplicaManager {
             return self.finish_fetch(ctx, image, plan, reply, slices);
         }
         let is_ahead = slices.iter().any(|slice| slice.position.is_gt());
-        let deadline = ctx.now.mono.plus_ms(if is_ahead { max_wait_ms.min(AHEAD_WAIT_MS) } else { max_wait_ms });
+        let deadline = if is_ahead { deadline.min(ctx.now.mono.plus_ms(AHEAD_WAIT_MS)) } else { deadline };
         self.purgatory.park_fetch(ParkedFetch { reply, deadline, plan });
     }
 
     /// Responds to a delayed fetch with the records that are available now. Does not update follower progress, which
     /// was recorded when the fetch arrived.
     pub(super) fn complete_parked_fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedFetch) {
-        // Partitions may have been added while the fetch waited.
-        parked.plan.partitions.sort_by_key(|planned| planned.order);
-        self.leader_quota.measure(ctx.now.mono);
-        let slices = self.read(ctx.disk, image, &parked.plan);
+        let slices = self.read_again(ctx, image, &mut parked);
+        if self.loads.is_waiting(parked.reply.conn) {
+            parked.plan.min_bytes = 0;
+            return self.park_for_load(ctx, parked);
+        }
         if slices.iter().any(|slice| slice.remote.is_some()) {
             return self.continue_remote_fetch(ctx, image, parked, slices);
         }
         self.finish_fetch(ctx, image, parked.plan, parked.reply, slices);
+    }
+
+    fn read_again(&mut self, ctx: &mut Ctx, image: &MetadataImage, parked: &mut ParkedFetch) -> Vec<PartitionRead> {
+        // Partitions may have been added while the fetch waited.
+        parked.plan.partitions.sort_by_key(|planned| planned.order);
+        self.leader_quota.measure(ctx.now.mono);
+        self.read(ctx, image, &parked.plan, parked.reply.conn)
     }
 
     /// Whether a delayed fetch can complete after one of its partitions changed, because there is now enough data, an
@@ -203,9 +232,14 @@ impl ReplicaManager {
                 continue;
             }
             let was_at_end = plan.behind.binary_search(&at).is_err();
-            match partition.log.backlog(disk, planned.fetch_offset, end_for(partition, plan), was_at_end) {
-                Ok(Backlog::Bytes(bytes)) => accumulated += bytes.min(u64::try_from(planned.max_bytes).unwrap_or(0)),
-                Ok(Backlog::SpansSegments) | Err(_) => return true,
+            let end = end_for(partition, plan);
+            let backlog = Attempt::default()
+                .search(disk, |disk| partition.log.backlog(disk, planned.fetch_offset, end, was_at_end));
+            match backlog {
+                Some(Ok(Backlog::Bytes(bytes))) => {
+                    accumulated += bytes.min(u64::try_from(planned.max_bytes).unwrap_or(0))
+                }
+                Some(Ok(Backlog::SpansSegments) | Err(_)) | None => return true,
             }
         }
         accumulated >= plan.min_bytes as u64
@@ -230,21 +264,29 @@ impl ReplicaManager {
         }
     }
 
-    fn read(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> Vec<PartitionRead> {
+    /// Reads each partition. If `conn` then waits for a load, the result is incomplete and must not be sent.
+    fn read(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: &FetchPlan, conn: ConnId) -> Vec<PartitionRead> {
+        let attempt = self.loads.begin(conn);
         let mut left = plan.max_bytes;
         // The first batch is returned even if it exceeds the limit, or it could never be read (KIP-74).
         let mut min_one = true;
         let mut slices = Vec::with_capacity(plan.partitions.len());
         for planned in &plan.partitions {
-            let redirect = self.redirect(image, plan, planned);
-            let read = redirect.map_or_else(|| self.read_partition(disk, image, plan, planned, left, min_one), Ok);
-            let slice = read.unwrap_or_else(|error| {
-                PartitionRead::immediate(self.fetch_error_response(image, plan, planned, error))
+            let read = attempt.search(ctx.disk, |disk| {
+                let redirect = self.redirect(image, plan, planned);
+                redirect.map_or_else(|| self.read_partition(disk, image, plan, planned, left, min_one), Ok)
             });
+            let slice = match read {
+                Some(Ok(slice)) => slice,
+                Some(Err(error)) => PartitionRead::immediate(self.fetch_error_response(image, plan, planned, error)),
+                // The fetch offset has passed every check, so it counts as a follower's progress.
+                None => PartitionRead { urgent: false, ..PartitionRead::immediate(PartitionData::default()) },
+            };
             left = left.saturating_sub(i32::try_from(slice.bytes).unwrap_or(i32::MAX)).max(0);
             min_one &= slice.bytes == 0;
             slices.push(slice);
         }
+        self.loads.end(ctx.out, conn, attempt);
         slices
     }
 

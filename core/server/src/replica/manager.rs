@@ -30,6 +30,7 @@ use super::{
     durability::{CheckpointCause, Flushes},
     fetcher::Fetcher,
     flush_policy::FlushPolicy,
+    loads::Loads,
     log_dir::{LogDir, event},
     moves::Moves,
     partition::Partition,
@@ -85,6 +86,7 @@ pub struct ReplicaManager {
     pub(super) full_disk: Option<FullDisk>,
 
     pub(super) purgatory: Purgatory,
+    pub(crate) loads: Loads,
     pub(crate) sessions: Sessions,
     /// `consumer_byte_rate`, which Fetch and ShareFetch requests share.
     pub(crate) fetch_quota: QuotaManager,
@@ -159,6 +161,7 @@ impl ReplicaManager {
             flush_policy: FlushPolicy::new(&config, now),
             full_disk: None,
             purgatory: Purgatory::default(),
+            loads: Loads::default(),
             sessions: Sessions::new(config.seed ^ 0x5e55),
             fetchers: SortedMap::new(),
             alter_partition: AlterPartitionManager::default(),
@@ -331,7 +334,8 @@ impl ReplicaManager {
             self.try_complete_flushed_produces(ctx, image, key);
             self.try_complete_deletions(image, key);
             for (id, at) in self.purgatory.waiting_for_data(key) {
-                let ready = self.purgatory.fetch(id).is_some_and(|f| self.fetch_is_ready(ctx.disk, image, &f.plan, at));
+                let parked = self.purgatory.fetch(id).filter(|it| !self.loads.is_waiting(it.reply.conn));
+                let ready = parked.is_some_and(|f| self.fetch_is_ready(ctx.disk, image, &f.plan, at));
                 if ready && let Some(parked) = self.purgatory.take_fetch(id) {
                     self.complete_parked_fetch(ctx, image, parked);
                 }
@@ -447,6 +451,7 @@ impl ReplicaManager {
     /// Drops the delayed request of a closed client connection.
     pub fn handle_disconnect(&mut self, conn: ConnId) {
         self.purgatory.cancel(conn);
+        self.loads.cancel(conn);
         self.flush_policy.produces.cancel(conn);
     }
 

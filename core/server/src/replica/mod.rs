@@ -25,6 +25,7 @@ pub mod settings;
 pub mod partition;
 pub mod partitions;
 
+pub(crate) mod loads;
 pub mod purgatory;
 pub mod session;
 

@@ -258,6 +258,10 @@ impl Purgatory {
         self.until_remote_read.iter().copied().filter(|id| is_it(&self.fetches[id].plan)).collect()
     }
 
+    pub(super) fn take_fetch_of(&mut self, conn: ConnId) -> Option<ParkedFetch> {
+        self.take_fetch(*self.by_conn.get(&conn)?)
+    }
+
     pub fn take_fetch(&mut self, id: u64) -> Option<ParkedFetch> {
         let parked = self.fetches.remove(&id)?;
         if parked.plan.remote_reads.is_some() {

@@ -19,7 +19,7 @@ use lab_storage::{
 };
 
 pub(super) use self::status::Problems;
-use super::{PartitionKey, manager::ReplicaManager, partition::Partition, walk::STEP};
+use super::{PartitionKey, loads::Attempt, manager::ReplicaManager, partition::Partition, walk::STEP};
 use crate::{
     metadata::image::MetadataImage,
     remote::{
@@ -283,6 +283,17 @@ impl ReplicaManager {
         key: PartitionKey,
         timestamp: i64,
     ) -> Result<Option<Option<TimestampOffset>>, ErrorCode> {
+        self.attempt_offset_for_timestamp(ctx, &Attempt::in_place(), key, timestamp)
+    }
+
+    /// Like [`Self::offset_for_timestamp`], but also returns `None` if `attempt` misses the page cache.
+    pub(crate) fn attempt_offset_for_timestamp(
+        &mut self,
+        ctx: &mut Ctx,
+        attempt: &Attempt,
+        key: PartitionKey,
+        timestamp: i64,
+    ) -> Result<Option<Option<TimestampOffset>>, ErrorCode> {
         let partition = self.partitions.get(&key).ok_or(ErrorCode::NotLeaderOrFollower)?;
         if partition.log.log_start_offset() < partition.log.local_log_start_offset() {
             let remote = self.remote.as_ref().ok_or(ErrorCode::KafkaStorageError)?;
@@ -293,8 +304,8 @@ impl ReplicaManager {
                 return outcome(found);
             }
         }
-        let found = self.partitions[&key].log.offset_for_timestamp(ctx.disk, timestamp);
-        found.map(Some).map_err(|error| ErrorCode::from_code(error.code()))
+        let found = attempt.search(ctx.disk, |disk| self.partitions[&key].log.offset_for_timestamp(disk, timestamp));
+        found.transpose().map_err(|error| ErrorCode::from_code(error.code()))
     }
 
     /// Requests what an attempt to read has missed, or reports the corruption that it found. Returns the tokens of the

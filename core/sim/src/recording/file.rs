@@ -44,6 +44,9 @@ pub struct Header {
     /// Whether those safeguards included `Disk::repairs_logs`, which those of 0.6.0 did not.
     #[serde(default)]
     pub repairs_logs: bool,
+    /// Whether the program ran with `Disk::reads_index_pages`, which those of 0.6.0 and earlier did not.
+    #[serde(default)]
+    pub reads_index_pages: bool,
 }
 
 fn first_release() -> Release {
@@ -62,6 +65,7 @@ impl Header {
             marks_segments: true,
             has_safeguards: false,
             repairs_logs: true,
+            reads_index_pages: true,
         }
     }
 }

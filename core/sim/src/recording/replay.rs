@@ -200,6 +200,7 @@ impl Replay<'_> {
             Input::Synced { .. } => "a sync completion".into(),
             Input::JobDone { .. } => "the result of a job".into(),
             Input::RemoteDone { .. } => "a response of remote storage".into(),
+            Input::Loaded { .. } => "the end of a read".into(),
             Input::Shutdown => "the request to stop".into(),
             Input::Command(_) => "a command".into(),
         };

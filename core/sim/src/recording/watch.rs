@@ -35,6 +35,7 @@ pub(super) struct Watch {
     is_replay: bool,
     /// The value of `Disk::replays_old_recording`.
     is_old: bool,
+    reads_index_entries: bool,
     has_safeguards: bool,
     repairs_logs: bool,
     pub(super) outputs: u64,
@@ -46,7 +47,7 @@ impl Watch {
     }
 
     pub(super) fn for_replay_of(header: &Header) -> Self {
-        Self { is_old: !header.marks_segments, ..Self::of(header) }
+        Self { is_old: !header.marks_segments, reads_index_entries: !header.reads_index_pages, ..Self::of(header) }
     }
 
     /// Sets the recorded disk errors to inject while the next input is replayed. Each is (index of the disk call that
@@ -146,6 +147,12 @@ impl Watch {
                 self.words(&request.summary());
                 self.fold.bytes(request.key().as_bytes());
             }
+            Output::Load { token, slices } => {
+                self.words(&[15, token.0]);
+                for slice in slices {
+                    self.words(&[self.file(slice.file), slice.position, slice.len.into()]);
+                }
+            }
             Output::Trace { .. } => {}
         }
     }
@@ -203,6 +210,15 @@ impl Disk for WatchedDisk<'_> {
 
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes> {
         self.watch.call(|| self.disk.read_at(file, position, len))
+    }
+
+    // A miss is recorded like any other error.
+    fn read_cached(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes> {
+        self.watch.call(|| self.disk.read_cached(file, position, len))
+    }
+
+    fn reads_index_pages(&self) -> bool {
+        !self.watch.reads_index_entries
     }
 
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()> {

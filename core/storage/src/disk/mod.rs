@@ -53,6 +53,9 @@ pub enum DiskError {
     /// The disk works, but a file is missing or has invalid contents.
     #[error("{0}")]
     Damaged(String),
+    /// [`Disk::read_cached`] would have to wait for the device.
+    #[error("the bytes are not in the page cache")]
+    NotCached,
 }
 
 impl DiskError {
@@ -90,6 +93,15 @@ pub trait Disk {
     /// Reads and returns `len` bytes of `file`, starting at the byte `position`. Returns fewer bytes if the file ends
     /// first.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
+    /// Like [`Self::read_at`], but fails with `NotCached` instead of waiting for the device, if the disk can detect that.
+    fn read_cached(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes> {
+        self.read_at(file, position, len)
+    }
+    /// Whether a search of a log reads by pages. It does, except in the replay of a recording of release 0.6.0 or
+    /// earlier, whose hash covers a read for each index entry.
+    fn reads_index_pages(&self) -> bool {
+        true
+    }
     /// Shortens the file to `len` bytes, which invalidates every `FileSlice` taken from it earlier.
     ///
     /// If a power loss undoes the truncation, it also undoes any later file creation, because the file system journals

@@ -1,10 +1,15 @@
 //! A file of sorted, fixed-size entries: the common part of the offset index and the time index.
 //!
 //! New entries are buffered in memory and written a page at a time. Entries lost in a crash are rebuilt from the
-//! segment, so an append never waits for an index or fails because of one.
+//! segment, so an append never waits for an index or fails because of one. The first entry of each page stays in
+//! memory, so a search reads one page.
+
+use std::ops::Range;
+
+use bytes::Bytes;
 
 use crate::{
-    disk::{Disk, DiskResult, FileId},
+    disk::{Disk, DiskError, DiskResult, FileId},
     disposal::truncate_index,
 };
 
@@ -16,7 +21,8 @@ pub(super) trait Entry: Copy + std::fmt::Debug {
     fn decode(bytes: &[u8]) -> Self;
 }
 
-/// The number of index entries that are buffered in memory before they are written to the index file together.
+/// The number of index entries that are buffered in memory before they are written to the index file together,
+/// and that a search reads together.
 const PAGE: usize = 512;
 
 #[derive(Clone, Debug)]
@@ -26,6 +32,9 @@ pub(super) struct Index<E> {
     written: usize,
     pending: Vec<E>,
     last: Option<E>,
+    /// The first entry of each page. It is empty for a file that has not been [loaded](Self::load). A search never adds
+    /// to it, because views search too, and must not change the disk calls that a recording counts.
+    page_starts: Vec<E>,
 }
 
 impl<E: Entry> Index<E> {
@@ -43,7 +52,14 @@ impl<E: Entry> Index<E> {
     }
 
     pub(super) fn without_file() -> Self {
-        Self { path: String::new(), file: FileId::NONE, written: 0, pending: Vec::new(), last: None }
+        Self {
+            path: String::new(),
+            file: FileId::NONE,
+            written: 0,
+            pending: Vec::new(),
+            last: None,
+            page_starts: Vec::new(),
+        }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -69,6 +85,9 @@ impl<E: Entry> Index<E> {
     }
 
     pub(super) fn push(&mut self, disk: &mut dyn Disk, entry: E) {
+        if self.len() == self.page_starts.len() * PAGE {
+            self.page_starts.push(entry);
+        }
         self.pending.push(entry);
         self.last = Some(entry);
         if self.pending.len() >= PAGE {
@@ -96,39 +115,53 @@ impl<E: Entry> Index<E> {
         if let Some(entry) = at.checked_sub(self.written).and_then(|i| self.pending.get(i)) {
             return Ok(*entry);
         }
-        let bytes = disk.read_at(self.file, (at * E::LEN) as u64, E::LEN)?;
-        if bytes.len() != E::LEN {
-            return Err(crate::disk::DiskError::Damaged(format!("{} was truncated unexpectedly", self.path)));
+        Ok(E::decode(&self.read(disk, at..at + 1)?))
+    }
+
+    /// Returns the bytes of the written `entries`.
+    fn read(&self, disk: &dyn Disk, entries: Range<usize>) -> DiskResult<Bytes> {
+        let len = entries.len() * E::LEN;
+        let bytes = disk.read_at(self.file, (entries.start * E::LEN) as u64, len)?;
+        if bytes.len() != len {
+            return Err(DiskError::Damaged(format!("{} was truncated unexpectedly", self.path)));
         }
-        Ok(E::decode(&bytes))
+        Ok(bytes)
     }
 
     /// Binary-searches the index, and returns the number of leading entries for which `before` is true. `before` must
     /// be true for a prefix of the entries and false for the rest.
     pub(super) fn partition_point(&self, disk: &dyn Disk, before: impl Fn(&E) -> bool) -> DiskResult<usize> {
-        if self.last.is_none_or(|last| before(&last)) {
-            return Ok(self.len());
-        }
-        let mut low = 0;
-        let mut high = self.len();
-        while low < high {
-            let middle = low + (high - low) / 2;
-            if before(&self.get(disk, middle)?) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        Ok(low)
+        Ok(self.search(disk, &before)?.0)
     }
 
     /// Returns the last index entry for which `before` is true, or `None` if there is none. `before` must be true for a
     /// prefix of the entries and false for the rest.
     pub(super) fn last_before(&self, disk: &dyn Disk, before: impl Fn(&E) -> bool) -> DiskResult<Option<E>> {
-        match self.partition_point(disk, before)? {
-            0 => Ok(None),
-            n => self.get(disk, n - 1).map(Some),
+        match self.search(disk, &before)? {
+            (count @ 1.., _) if !disk.reads_index_pages() => self.get(disk, count - 1).map(Some),
+            (_, last) => Ok(last),
         }
+    }
+
+    /// Returns the number of leading entries for which `before` is true, and the last of them.
+    fn search(&self, disk: &dyn Disk, before: &dyn Fn(&E) -> bool) -> DiskResult<(usize, Option<E>)> {
+        if self.last.is_none_or(|last| before(&last)) {
+            return Ok((self.len(), self.last));
+        }
+        if self.page_starts.is_empty() || !disk.reads_index_pages() {
+            return bisect(0..self.len(), &|at| self.get(disk, at), before);
+        }
+
+        let Some(page) = self.page_starts.partition_point(before).checked_sub(1) else { return Ok((0, None)) };
+        let start = page * PAGE;
+        let end = self.len().min(start + PAGE);
+        let bytes = if start < self.written { self.read(disk, start..end.min(self.written))? } else { Bytes::new() };
+
+        let get = |at: usize| match at.checked_sub(self.written) {
+            Some(pending) => Ok(self.pending[pending]),
+            None => Ok(E::decode(&bytes[(at - start) * E::LEN..][..E::LEN])),
+        };
+        bisect(start..end, &get, before)
     }
 
     /// Truncates the index to its first `len` entries, in memory and in the index file.
@@ -143,20 +176,90 @@ impl<E: Entry> Index<E> {
         } else {
             self.pending.truncate(len - self.written);
         }
+        self.page_starts.truncate(len.div_ceil(PAGE));
         self.last = if len == 0 { None } else { Some(self.get(disk, len - 1)?) };
         Ok(())
     }
 
     /// Returns the contents that the file has once all entries are written.
-    pub(super) fn to_bytes(&self, disk: &dyn Disk) -> DiskResult<bytes::Bytes> {
+    pub(super) fn to_bytes(&self, disk: &dyn Disk) -> DiskResult<Bytes> {
         let mut bytes = disk.read_at(self.file, 0, self.written * E::LEN)?.to_vec();
         self.pending.iter().for_each(|entry| entry.encode(&mut bytes));
         Ok(bytes.into())
+    }
+
+    /// Returns all entries of a file that was just opened, and keeps the first of each page.
+    pub(super) fn load(&mut self, disk: &dyn Disk) -> DiskResult<Vec<E>> {
+        let entries = self.entries(disk)?;
+        self.page_starts = entries.iter().step_by(PAGE).copied().collect();
+        Ok(entries)
     }
 
     /// All entries, in order.
     pub(super) fn entries(&self, disk: &dyn Disk) -> DiskResult<Vec<E>> {
         let bytes = disk.read_at(self.file, 0, self.written * E::LEN)?;
         Ok(bytes.chunks_exact(E::LEN).map(E::decode).chain(self.pending.iter().copied()).collect())
+    }
+}
+
+/// Returns the first index in `range` whose entry is not `before`, and the preceding entry if that is in the range.
+fn bisect<E>(
+    mut range: Range<usize>,
+    get: &dyn Fn(usize) -> DiskResult<E>,
+    before: &dyn Fn(&E) -> bool,
+) -> DiskResult<(usize, Option<E>)> {
+    let mut last = None;
+    while !range.is_empty() {
+        let middle = range.start + range.len() / 2;
+        let entry = get(middle)?;
+        if before(&entry) {
+            range.start = middle + 1;
+            last = Some(entry);
+        } else {
+            range.end = middle;
+        }
+    }
+    Ok((range.start, last))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        disk::MemDisk,
+        log::offset_index::{OffsetEntry, OffsetIndex},
+    };
+
+    fn assert_agrees_with_scan(index: &OffsetIndex, disk: &MemDisk) {
+        let entries = index.entries(disk).unwrap();
+        for offset in 0..entries.last().map_or(0, |last| last.last_offset) + 2 {
+            let before = |entry: &OffsetEntry| entry.last_offset < offset;
+            let count = entries.partition_point(before);
+            assert_eq!(index.partition_point(disk, before), Ok(count));
+            assert_eq!(index.last_before(disk, before), Ok(entries[..count].last().copied()));
+        }
+    }
+
+    #[test]
+    fn a_search_by_pages_agrees_with_a_scan() {
+        let disk = &mut MemDisk::new();
+        let open = |disk: &mut MemDisk| OffsetIndex::open(disk, "t-0/00000000000000000000.index".into()).unwrap();
+        let mut index = open(disk);
+        let mut next = 1;
+        for (added, kept) in [(1300, 2 * PAGE), (100, 700), (900, PAGE + 1), (600, 0), (3, 1)] {
+            for _ in 0..added {
+                index.push(disk, OffsetEntry { last_offset: next, position: next });
+                next += 1;
+            }
+            assert_agrees_with_scan(&index, disk);
+
+            index.write(disk).unwrap();
+            index = open(disk);
+            assert_agrees_with_scan(&index, disk);
+
+            index.load(disk).unwrap();
+            index.truncate(disk, kept).unwrap();
+            assert_agrees_with_scan(&index, disk);
+        }
     }
 }

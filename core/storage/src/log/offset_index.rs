@@ -48,8 +48,8 @@ impl OffsetIndex {
 
     /// Whether the index is plausible: its offsets and file positions both strictly increase, and the last position is
     /// below `segment_size`.
-    pub(super) fn is_sane(&self, disk: &dyn Disk, segment_size: u64) -> DiskResult<bool> {
-        let entries = self.entries(disk)?;
+    pub(super) fn is_sane(&mut self, disk: &dyn Disk, segment_size: u64) -> DiskResult<bool> {
+        let entries = self.load(disk)?;
         let growing = entries.windows(2).all(|w| w[0].last_offset < w[1].last_offset && w[0].position < w[1].position);
         Ok(growing && entries.last().is_none_or(|last| u64::from(last.position) < segment_size))
     }

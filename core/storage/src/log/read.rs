@@ -7,7 +7,7 @@ use super::{
     aborted::AbortedTxn,
     error::{LookupError, ReadError},
     partition_log::Log,
-    scan::Scan,
+    scan::{SMALL_WINDOW, Scan},
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult, FileSlice, Part};
@@ -247,7 +247,8 @@ impl Log {
         matches: impl Fn(i64) -> bool,
     ) -> Result<Option<TimestampOffset>, LookupError> {
         let Some(position) = segment.position_of(disk, from)? else { return Ok(None) };
-        let mut scan = Scan::new(segment.file, position, segment.size, 64 << 10);
+        let window = if disk.reads_index_pages() { SMALL_WINDOW } else { 64 << 10 };
+        let mut scan = Scan::new(segment.file, position, segment.size, window);
         while let Some((at, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
             if !matches(header.max_timestamp) {
                 continue;

@@ -46,8 +46,8 @@ impl TimeIndex {
 
     /// Whether the time index is plausible: from one entry to the next, timestamps strictly increase and offsets never
     /// decrease.
-    pub(super) fn is_sane(&self, disk: &dyn Disk) -> DiskResult<bool> {
-        let entries = self.entries(disk)?;
+    pub(super) fn is_sane(&mut self, disk: &dyn Disk) -> DiskResult<bool> {
+        let entries = self.load(disk)?;
         Ok(entries.windows(2).all(|w| w[0].timestamp < w[1].timestamp && w[0].offset <= w[1].offset))
     }
 }

@@ -5,7 +5,7 @@ mod skip;
 
 use lab_protocol::wire::batch::BatchBuilder;
 use lab_storage::{
-    disk::{SyncTarget, suite},
+    disk::{FileSlice, SyncTarget, suite},
     log::{Log, LogConfig},
 };
 

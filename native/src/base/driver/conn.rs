@@ -1,14 +1,11 @@
-//! One TCP connection: its output queue, read gating and non-blocking writes.
+//! One TCP connection: its state, read gating and turns at writing.
 
 use std::{
     cell::{Cell, OnceCell, RefCell},
-    collections::VecDeque,
-    fs::File,
-    io::{self, IoSlice},
-    sync::Arc,
+    io,
 };
 
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use lab_common::id::{ConnId, NodeId};
 use lab_runtime::machine::{Part, Time};
 use lab_storage::disk::FileSlice;
@@ -22,6 +19,7 @@ use super::{
     TappedFrame,
     files::Files,
     links::{LinkState, Links},
+    queue::{Front, Queue},
     tls::Session,
 };
 
@@ -30,29 +28,9 @@ use super::{
 const CONGESTED: usize = 1 << 20;
 /// A connection is closed when it has more than this many queued bytes in memory.
 const QUEUE_MAX: usize = 256 << 20;
-/// The maximum number of file slices per frame that are sent with zero copy. Further slices are copied into memory.
-/// Each zero-copy slice holds a file descriptor until it is sent, and a fetch may cover more partitions than the
-/// process has descriptors.
-const MAX_PINNED_FILES: usize = 4;
-/// The longest file slice that is copied into its frame. `sendfile` would split the frame into three packets, each of
-/// which wakes the peer, and that costs more than the copy.
-const COPY_MAX: u32 = 64 << 10;
 /// The maximum number of bytes written to one connection before other connections get a turn, so that one fast reader
 /// cannot starve them.
 const WRITE_TURN: usize = 4 << 20;
-/// The maximum number of buffers per vectored write.
-const PIECES: usize = 32;
-
-/// An item in a connection's output queue: a frame's length prefix, bytes in memory, a file range or a delay.
-#[derive(Debug)]
-enum Piece {
-    /// The 4-byte length prefix of a frame, and how many of those four bytes have been written to the socket.
-    Length([u8; 4], u8),
-    Bytes(Bytes),
-    File(Arc<File>, FileSlice),
-    /// A marker that holds back the output queued after it until this time, to simulate a slow network link.
-    NotBefore(Instant),
-}
 
 /// The state of a connection's output queue after an attempt to write it to the socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,6 +44,8 @@ pub(super) enum Flushed {
     Until(Instant),
     /// Nothing can be sent, because an injected network fault has cut the link.
     Cut,
+    /// The next bytes are not in the page cache, so a worker must read them.
+    Cold(FileSlice),
 }
 
 /// One TCP connection, shared by its task and the driver. Both run on one thread, and neither holds a borrow across an
@@ -81,10 +61,7 @@ pub(super) struct Conn {
     pub(super) tls: OnceCell<RefCell<Box<Session>>>,
     /// Whether the state machine has reported a successful SASL login on this connection.
     pub(super) authenticated: Cell<bool>,
-    queue: RefCell<VecDeque<Piece>>,
-    /// The number of bytes in the output queue that are held in memory, as opposed to file ranges. Used to detect a
-    /// congested connection.
-    queued: Cell<usize>,
+    pub(super) queue: RefCell<Queue>,
     congested: Cell<bool>,
     pub(super) muted: Cell<bool>,
     /// Whether the state machine has asked to close this connection. Output that is already queued is still sent.
@@ -112,7 +89,6 @@ impl Conn {
             tls: OnceCell::new(),
             authenticated: Cell::new(false),
             queue: RefCell::default(),
-            queued: Cell::new(0),
             congested: Cell::new(false),
             muted: Cell::new(false),
             closing: Cell::new(false),
@@ -149,59 +125,23 @@ impl Conn {
         TappedFrame { conn: self.id, peer: self.peer.get(), remote: &self.remote, sent, at, len, head, bytes }
     }
 
-    pub(super) fn push_frame(&self, disk: &impl Files, len: usize, parts: Vec<Part>) {
+    pub(super) fn push_frame(&self, len: usize, parts: Vec<Part>) {
         if !self.accepted && self.waiting_since.get().is_none() {
             self.waiting_since.set(Some(Instant::now()));
         }
-        self.push_length(len);
-        let mut pinned = 0;
-        for part in parts {
-            match part {
-                Part::Bytes(bytes) => self.push_bytes(bytes),
-                Part::File(slice) if pinned == MAX_PINNED_FILES || slice.len <= COPY_MAX => {
-                    match disk.read_slice(&slice) {
-                        Ok(bytes) => self.push_bytes(bytes),
-                        Err(error) => self.fail(error.to_string()),
-                    }
-                }
-                Part::File(slice) => match disk.pin(&slice) {
-                    Some(file) => {
-                        pinned += 1;
-                        self.push_file(file, slice);
-                    }
-                    None => self.fail("a file was closed before it was sent"),
-                },
-            }
-        }
-        if self.queued.get() > QUEUE_MAX {
-            self.fail("the peer is not reading");
-        }
-    }
 
-    fn push_length(&self, len: usize) {
         let mut queue = self.queue.borrow_mut();
         let delay = self.link.get().delay;
         if delay > Duration::ZERO {
-            queue.push_back(Piece::NotBefore(Instant::now() + delay));
+            queue.push_delay(Instant::now() + delay);
         }
-        let len = i32::try_from(len).expect("frames are smaller than 2 GiB");
-        queue.push_back(Piece::Length(len.to_be_bytes(), 0));
-    }
+        queue.push_frame(len, parts);
 
-    fn push_bytes(&self, bytes: Bytes) {
-        if bytes.is_empty() {
-            return;
-        }
-        self.queued.set(self.queued.get() + bytes.len());
-        if self.queued.get() > CONGESTED {
+        if queue.in_memory() > CONGESTED {
             self.congested.set(true);
         }
-        self.queue.borrow_mut().push_back(Piece::Bytes(bytes));
-    }
-
-    fn push_file(&self, file: Arc<File>, slice: FileSlice) {
-        if slice.len > 0 {
-            self.queue.borrow_mut().push_back(Piece::File(file, slice));
+        if queue.in_memory() > QUEUE_MAX {
+            self.fail("the peer is not reading");
         }
     }
 
@@ -258,11 +198,13 @@ impl Conn {
     /// Writes as much queued output to the socket as possible without blocking. The result says whether the queue is
     /// now empty, or why writing stopped.
     ///
-    /// Fails on a socket error, or if a file that is being sent has been truncated.
+    /// Fails on a socket error, or if a file that is being sent has been truncated or closed.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();
         let mut tls = self.tls.get().map(|tls| tls.borrow_mut());
+        queue.check_lent(files)?;
+
         let mut written = 0;
         loop {
             if self.link.get().cut_out && (!queue.is_empty() || tls.as_ref().is_some_and(|tls| tls.has_output())) {
@@ -277,30 +219,14 @@ impl Conn {
                 return Ok(Flushed::Later);
             }
             let result = match queue.front() {
-                None => return Ok(Flushed::All),
-                Some(Piece::NotBefore(at)) => {
-                    if *at > Instant::now() {
-                        return Ok(Flushed::Until(*at));
-                    }
-                    queue.pop_front();
-                    continue;
-                }
-                Some(Piece::File(file, slice)) => {
-                    if files.generation(slice.file) != slice.generation {
-                        return Err(io::Error::other("the file was truncated while it was being sent"));
-                    }
-                    match &mut tls {
-                        None => send_file(stream, file, slice.position, slice.len as usize),
-                        Some(tls) => tls.encrypt_file(file, slice.position, slice.len as usize),
-                    }
-                }
-                Some(_) => write_memory(stream, tls.as_deref_mut().map(Box::as_mut), &queue),
+                Front::Empty => return Ok(Flushed::All),
+                Front::NotBefore(at) => return Ok(Flushed::Until(at)),
+                Front::Cold(slice) => return Ok(Flushed::Cold(slice)),
+                Front::Writable => queue.write(files, stream, tls.as_deref_mut().map(Box::as_mut)),
             };
             match result {
-                Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
                 Ok(n) => {
                     self.last_active.set(Instant::now());
-                    self.advance(&mut queue, n);
                     written += n;
                 }
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Flushed::Later),
@@ -309,73 +235,4 @@ impl Conn {
             }
         }
     }
-
-    /// Removes the first `n` bytes from the output `queue`, after they have been written to the socket.
-    fn advance(&self, queue: &mut VecDeque<Piece>, mut n: usize) {
-        while n > 0 {
-            let whole = match queue.front_mut().expect("only what was queued is written") {
-                Piece::Length(_, done) => {
-                    let step = n.min(4 - *done as usize);
-                    *done += step as u8;
-                    n -= step;
-                    *done == 4
-                }
-                Piece::Bytes(bytes) => {
-                    let step = n.min(bytes.len());
-                    bytes.advance(step);
-                    self.queued.set(self.queued.get() - step);
-                    n -= step;
-                    bytes.is_empty()
-                }
-                Piece::File(_, slice) => {
-                    let step = n.min(slice.len as usize);
-                    slice.position += step as u64;
-                    slice.len -= step as u32;
-                    n -= step;
-                    slice.len == 0
-                }
-                Piece::NotBefore(_) => unreachable!("a marker holds no bytes"),
-            };
-            if whole {
-                queue.pop_front();
-            }
-        }
-    }
-}
-
-fn write_memory(stream: &TcpStream, tls: Option<&mut Session>, queue: &VecDeque<Piece>) -> io::Result<usize> {
-    let mut slices = [IoSlice::new(&[]); PIECES];
-    let mut count = 0;
-    for piece in queue.iter().take(PIECES) {
-        slices[count] = match piece {
-            Piece::Length(bytes, done) => IoSlice::new(&bytes[*done as usize..]),
-            Piece::Bytes(bytes) => IoSlice::new(bytes),
-            Piece::File(..) | Piece::NotBefore(_) => break,
-        };
-        count += 1;
-    }
-    match tls {
-        None => stream.try_write_vectored(&slices[..count]),
-        Some(tls) => tls.encrypt(&slices[..count]),
-    }
-}
-
-/// Sends up to `len` bytes of `file`, starting at `position`, to the socket with zero copy (`sendfile`). Returns the
-/// number of bytes sent.
-#[cfg(target_os = "linux")]
-fn send_file(stream: &TcpStream, file: &File, position: u64, len: usize) -> io::Result<usize> {
-    stream.try_io(tokio::io::Interest::WRITABLE, || {
-        let mut offset = position;
-        Ok(rustix::fs::sendfile(stream, file, Some(&mut offset), len.min(WRITE_TURN))?)
-    })
-}
-
-#[cfg(not(target_os = "linux"))]
-fn send_file(stream: &TcpStream, file: &File, position: u64, len: usize) -> io::Result<usize> {
-    let mut buffer = vec![0; len.min(256 << 10)];
-    let n = rustix::io::pread(file, &mut buffer, position)?;
-    if n == 0 {
-        return Err(io::ErrorKind::UnexpectedEof.into());
-    }
-    stream.try_write(&buffer[..n])
 }

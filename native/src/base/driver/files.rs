@@ -21,7 +21,7 @@ pub trait Files: Disk {
 }
 
 /// Copies up to `most` bytes from the start of an outgoing frame's `parts` into one buffer. File ranges are read from
-/// `disk`, and a read error cuts the result short.
+/// `disk`, and a read error or a page that is not cached cuts the result short.
 pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
     let mut all = BytesMut::new();
     for part in parts {
@@ -29,7 +29,9 @@ pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
         match part {
             Part::Bytes(bytes) => all.extend_from_slice(&bytes[..bytes.len().min(room)]),
             Part::File(slice) => {
-                let Ok(bytes) = disk.read_at(slice.file, slice.position, (slice.len as usize).min(room)) else { break };
+                let Ok(bytes) = disk.read_cached(slice.file, slice.position, (slice.len as usize).min(room)) else {
+                    break;
+                };
                 all.extend_from_slice(&bytes);
             }
         }

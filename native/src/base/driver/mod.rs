@@ -10,6 +10,8 @@ mod files;
 mod frame;
 mod links;
 mod peers;
+mod queue;
+mod reads;
 mod remote;
 mod socket;
 #[cfg(test)]
@@ -17,6 +19,7 @@ mod tests;
 pub(crate) mod throttle;
 mod timers;
 mod tls;
+mod workers;
 
 use std::{
     cell::{Cell, RefCell},
@@ -34,11 +37,7 @@ use lab_runtime::{
     trace::{Event, EventKind},
 };
 use lab_storage::disk::{DiskError, DiskResult};
-use tokio::{
-    net::TcpSocket,
-    sync::Notify,
-    task::{JoinSet, spawn_blocking},
-};
+use tokio::{net::TcpSocket, sync::Notify, task::JoinSet};
 use tracing::{error, info};
 
 use crate::base::{clock::Clock, remote::RemoteStore, tls::Connector};
@@ -184,6 +183,7 @@ struct Shared<M, D> {
     clock: Clock,
     limits: Limits,
     run_job: RefCell<Arc<dyn Fn(Job) -> JobResult + Send + Sync>>,
+    pools: workers::Pools,
     remote: RefCell<Option<Rc<RemoteStore>>>,
     me: NodeId,
     timer: Notify,
@@ -248,6 +248,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             clock,
             limits,
             run_job: RefCell::new(Arc::new(run_job)),
+            pools: workers::Pools::new(),
             remote: RefCell::default(),
             me,
             timer: Notify::new(),
@@ -479,7 +480,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     fn sync(&self, token: Token, work: Box<dyn FnOnce() -> DiskResult<()> + Send>) {
         let driver = self.clone();
         self.spawn(async move {
-            let result = spawn_blocking(work).await.unwrap_or_else(|e| Err(DiskError::Broken(e.to_string())));
+            let worker = driver.0.pools.syncs.reserve().await;
+            let result = worker.run(work).await.unwrap_or_else(|e| Err(DiskError::Broken(e.to_string())));
             driver.step(Input::Synced { token, result });
         });
     }
@@ -487,8 +489,9 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     fn work(&self, token: Token, job: Job) {
         let (driver, run) = (self.clone(), Arc::clone(&self.0.run_job.borrow()));
         self.spawn(async move {
+            let worker = driver.0.pools.jobs.reserve().await;
             // A panic in a job is a bug in core, and ends the process like a panic in the state machine.
-            let result = spawn_blocking(move || run(job)).await.expect("a job must not panic");
+            let result = worker.run(move || run(job)).await.expect("a job must not panic");
             driver.step(Input::JobDone { token, result });
         });
     }
@@ -517,7 +520,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     }
                     counters.frames_out += 1;
                     counters.bytes_out += len as u64 + 4;
-                    conn.push_frame(disk, len, parts);
+                    conn.push_frame(len, parts);
                 }
                 Output::Mute { conn } => with(conns, conn, |conn| conn.muted.set(true)),
                 Output::Unmute { conn } => with(conns, conn, |conn| {
@@ -555,6 +558,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     self.0.traced.notify_one();
                 }
                 Output::Remote { token, request } => self.start_remote(token, request, disk),
+                Output::Load { token, slices } => self.spawn(self.clone().load(token, slices)),
                 Output::Listen => listens = true,
                 Output::Exit => self.exit(),
             }

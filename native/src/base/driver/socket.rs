@@ -223,6 +223,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     return Ok(());
                 }
             }
+            if let Flushed::Cold(slice) = flushed {
+                self.read_output(conn, slice).await.map_err(|error| End::Broken(error.to_string()))?;
+                continue;
+            }
             if !more && conn.may_read() {
                 more = self.receive(conn, &mut buffer)?.is_break();
             }

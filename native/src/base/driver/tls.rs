@@ -3,9 +3,7 @@
 use std::{
     cell::RefCell,
     fmt,
-    fs::File,
     io::{self, BufRead, IoSlice, Write},
-    os::unix::fs::FileExt,
     time::Duration,
 };
 
@@ -21,10 +19,10 @@ const HANDSHAKE_BYTES_MAX: usize = 256 << 10;
 /// The time for which a failed connection stays open, so that a reset does not overtake the alert that explains it.
 const ALERT_LINGER: Duration = Duration::from_millis(500);
 /// The number of bytes that are encrypted or decrypted for each system call. They stay in the processor's cache.
-const CHUNK: usize = 128 << 10;
+pub(super) const CHUNK: usize = 128 << 10;
 
 thread_local! {
-    /// Holds bytes between a read from a socket or file and rustls. All connections of a thread share it.
+    /// Holds bytes between a read from a socket and rustls. All connections of a thread share it.
     static SCRATCH: RefCell<Vec<u8>> = RefCell::new(vec![0; CHUNK]);
 }
 
@@ -121,15 +119,6 @@ impl Session {
     /// Encrypts as much of `slices` as fits in the send buffer, and returns that number of bytes.
     pub(super) fn encrypt(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
         self.connection.writer().write_vectored(slices)
-    }
-
-    /// Like [`Self::encrypt`], for a range of a file. Encryption rules out zero copy, as it does in Kafka.
-    pub(super) fn encrypt_file(&mut self, file: &File, position: u64, len: usize) -> io::Result<usize> {
-        SCRATCH.with_borrow_mut(|scratch| {
-            let bytes = &mut scratch[..len.min(CHUNK)];
-            file.read_exact_at(bytes, position)?;
-            self.connection.writer().write(bytes)
-        })
     }
 
     pub(super) fn has_output(&self) -> bool {

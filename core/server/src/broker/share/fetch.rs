@@ -2,6 +2,7 @@
 //! `KafkaApis.handleShareFetchRequest`, `DelayedShareFetch`).
 
 use lab_common::{
+    id::ConnId,
     part::{FileSlice, Part},
     sorted::SortedMap,
 };
@@ -21,7 +22,11 @@ use lab_storage::log::{AbortedTxn, Backlog, Log};
 use super::pending::{PendingShare, no_records};
 use crate::{
     broker::{Broker, api::Api},
-    replica::{PartitionKey, partition::Partition},
+    replica::{
+        PartitionKey,
+        loads::{Attempt, EXTENSION_MS},
+        partition::Partition,
+    },
     share::{
         acquire::{Demand, Span},
         sessions::SessionKey,
@@ -157,17 +162,21 @@ impl Broker {
     /// Acquires records for a waiting fetch. Ends the fetch if it got some, has nothing to read or has timed out.
     pub(super) fn try_share_fetch(&mut self, ctx: &mut Ctx, request: &mut PendingShare) {
         let Some(mut plan) = request.fetch.take() else { return };
+        let conn = request.reply.conn;
+        let was_loading = self.replicas.loads.is_waiting(conn);
+        let attempt = self.replicas.loads.begin(conn);
+
         let is_due = ctx.now.mono >= plan.deadline;
         let settings = ShareSettings::of(&self.image, &self.config, &request.session.0);
         let is_ready = is_due
             || plan.min_bytes <= 1
-            || self.share_backlog(ctx, &request.session.0, &plan, &settings) >= plan.min_bytes;
+            || self.share_backlog(ctx, &attempt, &request.session.0, &plan, &settings) >= plan.min_bytes;
         // A session that has ended would not release what this fetch acquires.
         let has_session = self.shares.sessions.get_mut(&request.session).is_some();
         let mut has_records = false;
         for key in std::mem::take(&mut plan.partitions).into_iter().filter(|_| has_session) {
             let wants_more = is_ready && plan.demand.max_records > 0 && (plan.max_bytes > 0 || !has_records);
-            match self.acquire_from(ctx, request, key, wants_more.then_some(&plan), &settings) {
+            match self.acquire_from(ctx, &attempt, request, key, wants_more.then_some(&plan), &settings) {
                 Ok(None) => plan.partitions.push(key),
                 Ok(Some(data)) => {
                     plan.demand.max_records -= data
@@ -185,10 +194,26 @@ impl Broker {
                 }
             }
         }
-        let must_wait = !plan.partitions.is_empty() || request.error.is_some();
-        if must_wait && !has_records && !is_due {
-            request.fetch = Some(plan);
+
+        if !was_loading {
+            self.replicas.loads.end(ctx.out, conn, attempt);
         }
+        if is_due && self.replicas.loads.is_waiting(conn) {
+            plan.min_bytes = 0;
+            plan.deadline = ctx.now.mono.plus_ms(EXTENSION_MS);
+        }
+
+        let must_wait = !plan.partitions.is_empty() || request.error.is_some();
+        if must_wait && !has_records && ctx.now.mono < plan.deadline {
+            request.fetch = Some(plan);
+        } else {
+            self.replicas.loads.reset(conn);
+        }
+    }
+
+    /// Repeats the fetch of `conn`, if it has one, after a load.
+    pub(in crate::broker) fn resume_share_fetch(&mut self, conn: ConnId) {
+        self.shares.pending.wake(conn);
     }
 
     /// Whether a fetch has nothing to load, archive, acquire or report in a share-partition.
@@ -202,12 +227,20 @@ impl Broker {
     }
 
     /// Returns how many bytes the fetch could read now.
-    fn share_backlog(&self, ctx: &Ctx, group: &str, plan: &FetchPlan, settings: &ShareSettings) -> u64 {
+    fn share_backlog(
+        &self,
+        ctx: &Ctx,
+        attempt: &Attempt,
+        group: &str,
+        plan: &FetchPlan,
+        settings: &ShareSettings,
+    ) -> u64 {
         let backlog = |key: PartitionKey| {
             let offset = self.shares.loaded(group, key)?.fetch_offset(settings.max_locks)?;
             let partition = self.replicas.get(key)?;
             let offset = offset.max(partition.log.log_start_offset());
-            Some(match partition.log.backlog(ctx.disk, offset, readable_end(partition, settings), false).ok()? {
+            let end = readable_end(partition, settings);
+            Some(match attempt.search(ctx.disk, |disk| partition.log.backlog(disk, offset, end, false))?.ok()? {
                 Backlog::Bytes(bytes) => bytes,
                 Backlog::SpansSegments => plan.min_bytes,
             })
@@ -219,6 +252,7 @@ impl Broker {
     fn acquire_from(
         &mut self,
         ctx: &mut Ctx,
+        attempt: &Attempt,
         request: &PendingShare,
         key: PartitionKey,
         plan: Option<&FetchPlan>,
@@ -235,7 +269,7 @@ impl Broker {
             return Ok(None);
         }
 
-        let Some(plan) = plan else { return Ok(None) };
+        let Some(plan) = plan.filter(|_| !self.replicas.loads.is_waiting(request.reply.conn)) else { return Ok(None) };
         // This counts as a change, so the next poll repeats a read that finds nothing yet, as in remote storage.
         let Some(share) = self.shares.loaded_mut(group, key) else { return Ok(None) };
         let log = &partition.log;
@@ -246,8 +280,9 @@ impl Broker {
             if offset < log.local_log_start_offset() {
                 return self.acquire_remote(ctx, request, key, plan, settings);
             }
-            let located =
-                log.locate_batches(ctx.disk, offset..end, share.reach(plan.demand.max_records), plan.max_bytes);
+            let reach = share.reach(plan.demand.max_records);
+            let located = attempt.search(ctx.disk, |disk| log.locate_batches(disk, offset..end, reach, plan.max_bytes));
+            let Some(located) = located else { break };
             let batches = located.map_err(|_| ErrorCode::KafkaStorageError)?;
             if batches.is_empty() {
                 break;

@@ -99,6 +99,10 @@ impl Shares {
 impl Broker {
     /// Tries each request that a change may have affected once, and responds to those that are complete.
     pub(super) fn complete_share_requests(&mut self, ctx: &mut Ctx) {
+        // Older releases retried every fetch in every poll, and their recordings count the reads for a minimum size.
+        if !ctx.disk.reads_index_pages() {
+            self.shares.pending.wake_all();
+        }
         self.shares.pending.wake_expired(ctx.now.mono);
         for share in self.shares.partitions.take_changed(&mut self.replicas) {
             self.wake_next_fetch(&share.group, &[share.partition], None);
@@ -144,7 +148,7 @@ impl Broker {
         if pending.requests().len() > CHECKED_REQUESTS_MAX || pending.next_woken(None).is_some() {
             return;
         }
-        for request in pending.requests() {
+        for request in pending.requests().filter(|request| !self.replicas.loads.is_waiting(request.reply.conn)) {
             let Some(plan) = request.fetch.as_ref().filter(|plan| plan.takes_any_record()) else { continue };
             let group = &request.session.0;
             let settings = ShareSettings::of(&self.image, &self.config, group);

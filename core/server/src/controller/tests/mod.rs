@@ -130,6 +130,7 @@ impl Bench {
                 Output::Open { .. }
                 | Output::Job { .. }
                 | Output::Remote { .. }
+                | Output::Load { .. }
                 | Output::Identified { .. }
                 | Output::Listen
                 | Output::Authenticated { .. } => {}

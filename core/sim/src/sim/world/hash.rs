@@ -24,6 +24,7 @@ impl World {
             Input::Closed { conn } => words(&[5, conn.0]),
             Input::Synced { token, result } => words(&[6, token.0, result.is_ok().into()]),
             Input::JobDone { token, .. } => words(&[7, token.0]),
+            Input::Loaded { token, .. } => words(&[12, token.0]),
             Input::Shutdown => words(&[8]),
             Input::Command(_) => words(&[9]),
             Input::Accepted { conn, .. } => words(&[10, conn.0]),
@@ -67,6 +68,7 @@ impl World {
                 words(&request.summary());
                 hash.bytes(request.key().as_bytes());
             }
+            Output::Load { token, .. } => words(&[13, token.0]),
             Output::Trace { .. } => {}
         }
     }

@@ -28,6 +28,8 @@ mod invariants;
 mod hash;
 
 #[cfg(test)]
+mod cold_tests;
+#[cfg(test)]
 mod tests;
 
 use std::{cmp::Reverse, collections::BinaryHeap, sync::Arc};

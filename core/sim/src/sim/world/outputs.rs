@@ -59,6 +59,7 @@ impl World {
                 self.enqueue(at, ScheduledTask::JobDone { node: ix, incarnation, token, result });
             }
             Output::Remote { token, request } => self.start_remote(ix, token, request),
+            Output::Load { .. } => unreachable!("a simulated disk has all its bytes in the page cache"),
             // Simulated links already know their nodes.
             Output::Identified { .. } | Output::Authenticated { .. } => {}
             Output::Exit => self.handle_exit(ix),

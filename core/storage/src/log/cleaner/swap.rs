@@ -101,6 +101,10 @@ impl Log {
         let mut segment = Segment::open(disk, &self.dir, base_offset)?;
         segment.load(disk).map_err(|error| error.into_disk_error("a cleaned segment"))?;
         segment.tail.clear();
+        if disk.reads_index_pages() {
+            segment.offsets.load(disk)?;
+            segment.times.load(disk)?;
+        }
         self.segments.insert(at, segment);
         Ok(())
     }

@@ -1,0 +1,59 @@
+//! Reads ranges of open files, and lends their descriptors.
+
+use std::{
+    fs::File,
+    io::{self, ErrorKind},
+    sync::Arc,
+};
+
+use bytes::Bytes;
+use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice};
+
+use super::{FileDisk, disk_error};
+
+impl FileDisk {
+    /// Returns the open file that contains the byte range `slice`, for a zero-copy send. Returns `None` if the file is
+    /// closed, or was truncated since the slice was created.
+    pub fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
+        let (file, handle) = self.opened(slice.file).ok()?;
+        (file.generation == slice.generation).then_some(handle)
+    }
+
+    /// Reads the byte range `slice` of a file. Fails if the file was truncated since the slice was created, because the
+    /// bytes may have changed.
+    pub fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {
+        if self.file(slice.file)?.generation != slice.generation {
+            return Err(DiskError::Broken("the file was truncated before it could be read".into()));
+        }
+        let bytes = self.read_at(slice.file, slice.position, slice.len as usize)?;
+        if bytes.len() != slice.len as usize {
+            return Err(DiskError::Broken("the file is shorter than expected".into()));
+        }
+        Ok(bytes)
+    }
+
+    /// Repeats `read` until it has returned `len` bytes or the file ends.
+    pub(super) fn read_with(
+        &self,
+        read: fn(&File, &mut [u8], u64) -> io::Result<usize>,
+        file: FileId,
+        position: u64,
+        len: usize,
+    ) -> DiskResult<Bytes> {
+        let (open, handle) = self.opened(file)?;
+        let left = usize::try_from(open.len.saturating_sub(position)).unwrap_or(usize::MAX);
+        let mut bytes = vec![0; len.min(left)];
+        let mut filled = 0;
+        while filled < bytes.len() {
+            match read(&handle, &mut bytes[filled..], position + filled as u64) {
+                Ok(0) => break,
+                Ok(n) => filled += n,
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return Err(DiskError::NotCached),
+                Err(error) => return Err(disk_error(error)),
+            }
+        }
+        bytes.truncate(filled);
+        Ok(bytes.into())
+    }
+}
