@@ -35,7 +35,7 @@ use self::{
     copy::SegmentCopy,
     swap::Source,
     transactions::CleanedTransactions,
-    work::{Filter, Filtered, Keys, Work, WorkResult},
+    work::{Filter, Filtered, Work, WorkResult, add_keys},
 };
 use super::{
     partition_log::Log,
@@ -82,7 +82,10 @@ pub struct Cleaned {
 pub struct Cleaning {
     cleanable: Cleanable,
     now_ms: i64,
+    /// The key-to-offset map, which is empty while a job fills it.
     map: Arc<OffsetMap>,
+    /// Whether jobs return keys instead of filling the map, as in the recordings of 0.6.0 and earlier.
+    receives_keys: bool,
     transactions: CleanedTransactions,
     /// The dirty (not yet compacted) segments whose keys the cleaner has yet to add to its key-to-offset map.
     unread: VecDeque<Source>,
@@ -105,6 +108,7 @@ impl Cleaning {
             cleanable,
             now_ms,
             map: Arc::new(map),
+            receives_keys: false,
             transactions: CleanedTransactions::new(log.aborted_between(from, to)),
             unread: log.sources(from, to).into(),
             position: 0,
@@ -132,9 +136,13 @@ impl Cleaning {
                 self.plan_copies(log);
                 break;
             };
-            if let Some(work) = read_keys(source, &mut self.position, &mut self.transactions, disk, self.cleaned.from)?
-            {
-                return Ok(Step::Work(work));
+            let from = self.cleaned.from;
+            let batches = read_keys(source, &mut self.position, &mut self.transactions, disk, from)?;
+            if !batches.is_empty() {
+                return Ok(Step::Work(match self.receives_keys {
+                    true => Work::FindKeys { batches, from },
+                    false => Work::MapKeys { batches, from, map: Arc::make_mut(&mut self.map).take() },
+                }));
             }
             // The segment is fully read. Advance to its end offset, because its last records may have been compacted
             // away.
@@ -168,32 +176,27 @@ impl Cleaning {
     }
 
     /// Applies the result of the job that the last `Step::Work` requested. Keys that it found go into the key-to-offset
-    /// map, and records that it retained are appended to the cleaned segment.
+    /// map, and records that it retained are appended to the cleaned segment. Drop `result` before the next step, which
+    /// must otherwise copy the map.
     pub fn handle_work_result(&mut self, log: &Log, disk: &mut dyn Disk, result: &WorkResult) -> DiskResult<()> {
-        match result {
+        let is_full = match result {
+            WorkResult::Mapped { map, is_full } => {
+                self.map = Arc::clone(map);
+                *is_full
+            }
             WorkResult::Found(found) => {
-                self.add_keys(found);
-                Ok(())
+                self.receives_keys = true;
+                !add_keys(Arc::make_mut(&mut self.map), found)
             }
-            WorkResult::Filtered(filtered) => self.append_filtered(log, disk, filtered),
-        }
-    }
+            WorkResult::Filtered(filtered) => return self.append_filtered(log, disk, filtered),
+        };
 
-    /// Adds the key hashes and offsets in `found` to the cleaner's key-to-offset map. If the map fills up, the scan for
-    /// keys ends. The remaining records are then left for a later compaction pass.
-    fn add_keys(&mut self, found: &[Keys]) {
-        let map = Arc::make_mut(&mut self.map);
-        for batch in found {
-            for &(key, offset) in &batch.keys {
-                let is_stored = map.put(key, offset);
-                if !is_stored {
-                    self.unread.clear();
-                    self.position = 0;
-                    return;
-                }
-            }
-            map.update_latest_offset(batch.last_offset);
+        // The remaining records are left for a later pass.
+        if is_full {
+            self.unread.clear();
+            self.position = 0;
         }
+        Ok(())
     }
 
     /// Appends the batches in `filtered`, which are the ones that compaction keeps, to the cleaned segment being
@@ -244,7 +247,7 @@ impl Cleaning {
     }
 }
 
-/// Reads the next batches of the segment `source`, and returns a job that hashes their keys. Returns `None` at the end
+/// Reads the next batches of the segment `source`, for a job that hashes their keys. Returns none at the end
 /// of the segment.
 ///
 /// Reading starts at byte `position`, which this function advances. The job skips transaction markers, aborted batches,
@@ -255,7 +258,7 @@ fn read_keys(
     transactions: &mut CleanedTransactions,
     disk: &dyn Disk,
     from: i64,
-) -> DiskResult<Option<Work>> {
+) -> DiskResult<Vec<(i64, Option<Batch>)>> {
     let mut batches = Vec::new();
     for batch in read(source, position, disk)? {
         let header = batch.header;
@@ -269,7 +272,7 @@ fn read_keys(
         let counts = (!is_aborted || bug!(AbortedValueCounts)) && last_offset >= from;
         batches.push((last_offset, counts.then_some(batch)));
     }
-    Ok((!batches.is_empty()).then_some(Work::FindKeys { batches, from }))
+    Ok(batches)
 }
 
 /// Reads about one megabyte of batches from segment `source`, starting at the byte `position`, and advances `position`

@@ -1,10 +1,13 @@
 //! Tests of the cleaner without a broker, including a crash at every step.
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
+use lab_common::{sorted::SortedMap, work::measure};
 use lab_protocol::wire::batch::BatchBuilder;
 
-use super::{Cleaned, Cleaning, OffsetMap, Step};
+use super::{
+    Cleaned, Cleaning, OffsetMap, Step,
+    work::{Work, WorkResult, run_work},
+};
 use crate::{
     disk::{Disk, DiskError, DiskResult, FileId, MemDisk, SyncTarget},
     log::{Log, LogConfig, OpenFrom},
@@ -200,4 +203,64 @@ fn a_crash_at_any_step_costs_nothing() {
             }
         }
     }
+}
+
+/// Compacts `keys` keys in 15 segments, half of them written twice. Returns the outcome, and the work outside `run_job`.
+fn clean_keys(keys: u32, map: OffsetMap, mut run_job: impl FnMut(Work) -> WorkResult) -> (Cleaned, u64) {
+    let config = LogConfig { compacted: true, segment_bytes: 2 * keys, ..LogConfig::default() };
+    let mut disk = MemDisk::new();
+    let (mut log, _) = Log::open(&mut disk, DIR, config, false).unwrap();
+    for segment in 0..16 {
+        let mut batch = BatchBuilder::new();
+        for key in (segment % 10..keys).step_by(10) {
+            batch.push(NOW_MS, Some(&key.to_be_bytes()), Some(b""), &[]);
+        }
+        log.validate_and_append(&mut disk, &batch.build(), 0, NOW_MS).unwrap();
+    }
+
+    let cleanable = log.cleanable_range(&disk, log.log_end_offset(), NOW_MS).unwrap();
+    let mut cleaning = Cleaning::new(&log, cleanable, map, NOW_MS);
+    let mut in_jobs = 0;
+    let total = measure(|| {
+        loop {
+            match cleaning.step(&mut log, &mut disk).unwrap() {
+                Step::Work(work) => {
+                    let mut result = None;
+                    in_jobs += measure(|| result = Some(run_job(work)));
+                    cleaning.handle_work_result(&log, &mut disk, &result.unwrap()).unwrap();
+                }
+                Step::Sync(_) => cleaning.synced(&mut log, &mut disk, NOW_MS).unwrap(),
+                Step::Done | Step::GivenUp => break,
+            }
+        }
+    });
+    (cleaning.outcome(), total - in_jobs)
+}
+
+#[test]
+fn the_work_for_keys_is_linear_and_is_done_in_jobs() {
+    let [small, large] = [1000, 16_000].map(|keys| {
+        let mut in_jobs = 0;
+        let (cleaned, outside) = clean_keys(keys, OffsetMap::new(128 << 20, 0.9), |work| {
+            let mut result = None;
+            in_jobs += measure(|| result = run_work(work).ok());
+            result.unwrap()
+        });
+        assert_eq!(cleaned.records_after, u64::from(keys));
+        (in_jobs, outside)
+    });
+    assert!(large.0 <= small.0 * 19, "{small:?} {large:?}");
+    assert!(large.1 <= small.1 * 11 / 10, "{small:?} {large:?}");
+}
+
+#[test]
+fn the_keys_in_an_old_recording_fill_the_map_at_the_same_offset() {
+    let map = OffsetMap::new(450 * 24, 1.0);
+    let (current, _) = clean_keys(1000, map.clone(), |work| work.run().unwrap());
+    let (replayed, _) = clean_keys(1000, map, |work| match work {
+        Work::MapKeys { batches, from, .. } => Work::FindKeys { batches, from }.run().unwrap(),
+        work => work.run().unwrap(),
+    });
+    assert_eq!(current.to, 450);
+    assert_eq!(replayed, current);
 }

@@ -22,6 +22,8 @@ pub enum Work {
     FindKeys { batches: Vec<(i64, Option<Batch>)>, from: i64 },
     /// A job that compacts one chunk of record batches, by removing the records that should be discarded.
     FilterRecords(Filter),
+    /// Like `FindKeys`, but also adds the keys to `map`, which the job owns until it returns it.
+    MapKeys { batches: Vec<(i64, Option<Batch>)>, from: i64, map: OffsetMap },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,26 +31,56 @@ pub enum WorkResult {
     /// The result of `Work::FindKeys`: for each batch, the hashes and offsets of its record keys.
     Found(Vec<Keys>),
     Filtered(Filtered),
+    /// The result of `Work::MapKeys`. If `is_full`, some keys did not fit in `map`.
+    Mapped {
+        map: Arc<OffsetMap>,
+        is_full: bool,
+    },
 }
 
 impl Work {
     /// Runs this compaction job, and returns the key hashes that it found or the batches that it kept. Returns an error
     /// message if a batch cannot be decoded.
     pub fn run(&self) -> Result<WorkResult, String> {
-        let worked = match self {
-            Self::FindKeys { batches, from } => find_keys(batches, *from).map(WorkResult::Found),
-            Self::FilterRecords(filter) => filter.run().map(WorkResult::Filtered),
-        };
-        worked.map_err(|error| error.to_string())
+        run_work(self.clone())
     }
 
     /// Returns the total size in bytes of the record batches that this compaction job reads.
     pub fn size(&self) -> usize {
         match self {
-            Self::FindKeys { batches, .. } => batches.iter().flat_map(|(_, batch)| batch).map(|b| b.bytes.len()).sum(),
+            Self::FindKeys { batches, .. } | Self::MapKeys { batches, .. } => {
+                batches.iter().flat_map(|(_, batch)| batch).map(|b| b.bytes.len()).sum()
+            }
             Self::FilterRecords(filter) => filter.batches.iter().map(|judged| judged.batch.bytes.len()).sum(),
         }
     }
+}
+
+/// Does the same as [`Work::run`], without copying the job's key-to-offset map.
+pub fn run_work(work: Work) -> Result<WorkResult, String> {
+    let worked = match work {
+        Work::FindKeys { batches, from } => find_keys(&batches, from).map(WorkResult::Found),
+        Work::MapKeys { batches, from, mut map } => find_keys(&batches, from).map(|found| {
+            let have_fit = add_keys(&mut map, &found);
+            WorkResult::Mapped { map: Arc::new(map), is_full: !have_fit }
+        }),
+        Work::FilterRecords(filter) => filter.run().map(WorkResult::Filtered),
+    };
+    worked.map_err(|error| error.to_string())
+}
+
+/// Adds the keys in `found` to `map` until it is full. Returns whether all were added.
+pub(super) fn add_keys(map: &mut OffsetMap, found: &[Keys]) -> bool {
+    for batch in found {
+        for &(key, offset) in &batch.keys {
+            let is_stored = map.put(key, offset);
+            if !is_stored {
+                return false;
+            }
+        }
+        map.update_latest_offset(batch.last_offset);
+    }
+    true
 }
 
 /// The result of scanning one batch for compaction: the batch's last offset, and the (key hash, offset) of each record,
