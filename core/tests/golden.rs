@@ -6,6 +6,7 @@
 use lab_core::{
     recording::Recording,
     sim::{Scenario, Session, World, script},
+    wire::batch::{Batch, BatchBuilder, Codec},
 };
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -48,6 +49,19 @@ fn a_session_ends_in_the_same_hash() {
     if let Some(native) = option_env!("LAB_GOLDEN_HASH") {
         assert_eq!(format!("{:016x}", world.hash()), native, "wasm32 and native differ");
     }
+}
+
+/// A session's hash covers the bytes of its batches.
+#[test]
+fn each_codec_writes_the_same_bytes() {
+    let checksums = Codec::ALL.map(|codec| {
+        let mut builder = BatchBuilder::new().codec(codec);
+        for order in 0..4000_u64 {
+            builder.push(0, None, Some(format!("order {} of customer {}", order.pow(3), order % 97).as_bytes()), &[]);
+        }
+        Batch::parse(&builder.build()).expect("a whole batch").header.crc
+    });
+    assert_eq!(checksums, [3_391_475_892, 1_254_245_817, 3_066_995_671, 107_710_909, 3_775_307_732]);
 }
 
 // Natively, the `native` package tests this with nodes that it starts.

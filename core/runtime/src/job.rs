@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_protocol::security::Secret;
+use lab_protocol::{security::Secret, wire::batch::Codecs};
 use lab_storage::log::{
-    cleaner::work::{Work, WorkResult},
+    cleaner::work::{Work, WorkResult, run_work},
     rejection::Rejection,
-    validator::{RecordRules, ValidBatch, validate},
+    validator::{RecordRules, ValidBatch, validate_with},
 };
 use serde::{Deserialize, Serialize};
 
@@ -40,13 +40,7 @@ pub enum JobResult {
 impl Job {
     /// Runs the job to completion.
     pub fn run(&self) -> JobResult {
-        match self {
-            Self::ValidateBatches { batches } => JobResult::Validated(
-                batches.iter().map(|(bytes, rules)| validate(bytes, rules).map_err(Rejection::from)).collect(),
-            ),
-            Self::Clean(work) => JobResult::Cleaned(work.run()),
-            Self::CheckStores { .. } => JobResult::StoresChecked(Ok(())),
-        }
+        run_job(self.clone(), Codecs::PORTABLE)
     }
 
     /// Returns the number of bytes of record batches that the job processes.
@@ -56,5 +50,16 @@ impl Job {
             Self::Clean(work) => work.size(),
             Self::CheckStores { .. } => 0,
         }
+    }
+}
+
+/// Does the same as [`Job::run`] with `codecs`, and without copying the job's input.
+pub fn run_job(job: Job, codecs: Codecs) -> JobResult {
+    match job {
+        Job::ValidateBatches { batches } => JobResult::Validated(
+            batches.iter().map(|(bytes, rules)| validate_with(bytes, rules, codecs).map_err(Rejection::from)).collect(),
+        ),
+        Job::Clean(work) => JobResult::Cleaned(run_work(work, codecs)),
+        Job::CheckStores { .. } => JobResult::StoresChecked(Ok(())),
     }
 }

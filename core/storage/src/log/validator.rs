@@ -6,8 +6,8 @@
 
 use bytes::Bytes;
 use lab_protocol::wire::batch::{
-    Batch, BatchBuilder, BatchError, BatchHeader, BorrowedRecord, Codec, Compression, DEFAULT_DECOMPRESSED_LIMIT,
-    HEADER_LEN, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP, RecordStream,
+    Batch, BatchBuilder, BatchError, BatchHeader, BorrowedRecord, Codec, Codecs, Compression,
+    DEFAULT_DECOMPRESSED_LIMIT, HEADER_LEN, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP, RecordStream,
 };
 use serde::{Deserialize, Serialize};
 
@@ -121,11 +121,16 @@ pub struct BadRecords {
 
 /// Validates the single batch in `bytes`: its framing, its header and every record.
 pub fn validate(bytes: &Bytes, rules: &RecordRules) -> Result<ValidBatch, AppendError> {
+    validate_with(bytes, rules, Codecs::PORTABLE)
+}
+
+/// Does the same as [`validate`] with `codecs`.
+pub fn validate_with(bytes: &Bytes, rules: &RecordRules, codecs: Codecs) -> Result<ValidBatch, AppendError> {
     let header = check_header(bytes, rules)?;
     let source = header.codec()?;
     check_counts(&header)?;
     let target = rules.compression.unwrap_or(Compression { codec: source, level: -1 });
-    let batch = Unchecked { header, records: bytes.slice(HEADER_LEN..), source, rules };
+    let batch = Unchecked { header, records: bytes.slice(HEADER_LEN..), source, rules, codecs };
     let valid = match (source, target.codec) {
         (Codec::None, Codec::None) => batch.validate_uncompressed()?,
         (source, target) if source == target => batch.validate_compressed()?,
@@ -185,6 +190,7 @@ struct Unchecked<'a> {
     header: BatchHeader,
     records: Bytes,
     source: Codec,
+    codecs: Codecs,
     rules: &'a RecordRules,
 }
 
@@ -229,7 +235,7 @@ impl Unchecked<'_> {
     }
 
     fn stream(&self) -> Result<RecordStream<'_>, BatchError> {
-        let stream = RecordStream::new(self.source, &self.records, DEFAULT_DECOMPRESSED_LIMIT)?;
+        let stream = self.codecs.stream(self.source, &self.records, DEFAULT_DECOMPRESSED_LIMIT)?;
         Ok(stream.with_max_record_bytes(self.rules.max_decompressed_message_bytes))
     }
 
@@ -296,7 +302,7 @@ impl Unchecked<'_> {
         if header.producer_id != NO_PRODUCER_ID && unsound {
             return unreadable("a producer id without epoch or sequence");
         }
-        let (mut header, records) = builder.compress_with(|records| target.compress(records));
+        let (mut header, records) = builder.compress_with(|records| self.codecs.compress(target, records));
         header.set_max_timestamp(self.rules.log_append_time, max_timestamp, &records);
         Ok(ValidBatch { header, records, origin: Origin::Client })
     }

@@ -1,13 +1,15 @@
-//! Record batch compression, using crates that also build for WASM.
+//! Record batch compression, using crates that also build for WASM and write the same bytes on every target. A real
+//! node adds [`NativeCodecs`] for its jobs.
 
 use std::io::{Read, Write};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use twox_hash::XxHash32;
 
 use super::{
     BatchError,
-    decoder::{Decoder, XERIAL_MAGIC, failed},
+    decoder::{Decoder, LZ4_MAGIC, LZ4_NOT_COMPRESSED, XERIAL_MAGIC, failed},
 };
 
 /// A compression codec (`compression.type`). The discriminant is the codec's ID in the batch attributes.
@@ -24,6 +26,9 @@ pub enum Codec {
 /// The number of uncompressed bytes per Snappy block, in the "xerial" framing that the Java client's snappy-java
 /// library writes.
 const XERIAL_BLOCK: usize = 32 << 10;
+/// The number of uncompressed bytes per LZ4 block. For a larger block, `lz4_flex` finds other matches on 64-bit targets
+/// than in WASM.
+const LZ4_BLOCK: usize = (64 << 10) - 2;
 
 impl Codec {
     pub const ALL: [Self; 5] = [Self::None, Self::Gzip, Self::Snappy, Self::Lz4, Self::Zstd];
@@ -50,44 +55,12 @@ impl Codec {
     /// Compresses a batch's encoded `records` with this codec. For zstd, it uses a pure-Rust encoder at its fastest
     /// level, so the output is compatible with Kafka's but larger.
     pub fn compress(self, records: &[u8]) -> Vec<u8> {
-        match self {
-            Self::None => records.to_vec(),
-            Self::Gzip => gzip(records, flate2::Compression::default()),
-            Self::Snappy => {
-                let mut out = XERIAL_MAGIC.to_vec();
-                out.extend_from_slice(&1_i32.to_be_bytes());
-                out.extend_from_slice(&1_i32.to_be_bytes());
-                let mut encoder = snap::raw::Encoder::new();
-                for block in records.chunks(XERIAL_BLOCK) {
-                    let compressed = encoder.compress_vec(block).expect("a block is far below the format's limit");
-                    out.extend_from_slice(&(compressed.len() as u32).to_be_bytes());
-                    out.extend_from_slice(&compressed);
-                }
-                out
-            }
-            Self::Lz4 => {
-                // Java's reader requires independent blocks with a declared size of at most 64 KiB
-                // (`Lz4BlockInputStream`).
-                let info = lz4_flex::frame::FrameInfo::new()
-                    .block_size(lz4_flex::frame::BlockSize::Max64KB)
-                    .block_mode(lz4_flex::frame::BlockMode::Independent);
-                let mut encoder = lz4_flex::frame::FrameEncoder::with_frame_info(info, Vec::new());
-                encoder.write_all(records).expect("writing to memory");
-                encoder.finish().expect("writing to memory")
-            }
-            Self::Zstd => ruzstd::encoding::compress_to_vec(records, ruzstd::encoding::CompressionLevel::Fastest),
-        }
+        Compression::from(self).compress(records)
     }
 
     /// Decompresses the records of one batch. Fails rather than produce more than `limit` bytes.
     pub fn decompress(self, compressed: &Bytes, limit: usize) -> Result<Bytes, BatchError> {
-        let mut out = Vec::new();
-        if self == Self::None {
-            return if compressed.len() > limit { Err(BatchError::TooLarge { limit }) } else { Ok(compressed.clone()) };
-        }
-        let decoder = Decoder::new(self, compressed)?;
-        decoder.take(limit as u64 + 1).read_to_end(&mut out).map_err(|error| failed(self, &error))?;
-        if out.len() > limit { Err(BatchError::TooLarge { limit }) } else { Ok(out.into()) }
+        Codecs::PORTABLE.decompress(self, compressed, limit)
     }
 }
 
@@ -95,24 +68,126 @@ impl Codec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compression {
     pub codec: Codec,
-    /// The compression level. It affects only gzip, where -1 selects the default; the LZ4 and zstd encoders have one
-    /// level each.
+    /// The compression level. For gzip, -1 selects the default. Only real nodes have levels for LZ4 and zstd.
     pub level: i32,
 }
 
 impl Compression {
     pub fn compress(self, records: &[u8]) -> Vec<u8> {
-        match (self.codec, u32::try_from(self.level)) {
-            (Codec::Gzip, Ok(level)) => gzip(records, flate2::Compression::new(level.min(9))),
-            (codec, _) => codec.compress(records),
-        }
+        Codecs::PORTABLE.compress(self, records)
     }
 }
 
-fn gzip(records: &[u8], level: flate2::Compression) -> Vec<u8> {
+impl From<Codec> for Compression {
+    /// Selects the codec's default level (`CompressionType.defaultLevel`).
+    fn from(codec: Codec) -> Self {
+        let level = match codec {
+            Codec::Lz4 => 9,
+            Codec::Zstd => 3,
+            Codec::None | Codec::Gzip | Codec::Snappy => -1,
+        };
+        Self { codec, level }
+    }
+}
+
+/// Faster implementations of zstd frames and LZ4 blocks.
+///
+/// A decoder returns `None` if the output would exceed `max_bytes`, or if the data is not certainly valid. The portable
+/// decoder then decides, so it alone defines what is rejected, and with which error.
+pub trait NativeCodecs: Sync {
+    fn compress_zstd(&self, records: &[u8], level: i32) -> Vec<u8>;
+    fn decompress_zstd(&self, frame: &[u8], max_bytes: usize) -> Option<Vec<u8>>;
+    fn compress_lz4(&self, block: &[u8], level: i32) -> Vec<u8>;
+    fn decompress_lz4(&self, block: &[u8], max_bytes: usize) -> Option<Vec<u8>>;
+}
+
+/// The implementations with which a job compresses and decompresses. They are an argument, not a feature of the build,
+/// because one binary runs both real and simulated nodes.
+#[derive(Clone, Copy)]
+pub struct Codecs {
+    pub native: Option<&'static dyn NativeCodecs>,
+    /// If set, a decoder fails rather than produce more bytes than this, also within a block or frame. An error then does
+    /// not mean that the data is invalid.
+    pub budget_bytes: Option<usize>,
+}
+
+impl Codecs {
+    pub const PORTABLE: Self = Self { native: None, budget_bytes: None };
+
+    pub fn compress(self, Compression { codec, level }: Compression, records: &[u8]) -> Vec<u8> {
+        match (codec, self.native) {
+            (Codec::None, _) => records.to_vec(),
+            (Codec::Gzip, _) => gzip(records, level),
+            (Codec::Snappy, _) => snappy(records),
+            (Codec::Lz4, Some(native)) => lz4(records, &|block| native.compress_lz4(block, level)),
+            (Codec::Lz4, None) => lz4(records, &lz4_flex::block::compress),
+            (Codec::Zstd, Some(native)) => native.compress_zstd(records, level),
+            (Codec::Zstd, None) => {
+                ruzstd::encoding::compress_to_vec(records, ruzstd::encoding::CompressionLevel::Fastest)
+            }
+        }
+    }
+
+    /// Decompresses the records of one batch. Fails rather than produce more than `limit` bytes.
+    pub fn decompress(self, codec: Codec, compressed: &Bytes, limit: usize) -> Result<Bytes, BatchError> {
+        let limit = self.within_budget(limit);
+        if codec == Codec::None {
+            return if compressed.len() > limit { Err(BatchError::TooLarge { limit }) } else { Ok(compressed.clone()) };
+        }
+
+        let mut out = Vec::new();
+        let decoder = Decoder::new(codec, compressed, self)?;
+        decoder.take(limit as u64 + 1).read_to_end(&mut out).map_err(|error| failed(codec, &error))?;
+        if out.len() > limit { Err(BatchError::TooLarge { limit }) } else { Ok(out.into()) }
+    }
+
+    pub(super) fn within_budget(self, bytes: usize) -> usize {
+        self.budget_bytes.map_or(bytes, |budget| budget.min(bytes))
+    }
+}
+
+fn gzip(records: &[u8], level: i32) -> Vec<u8> {
+    let level = match u32::try_from(level) {
+        // Level 1 of zlib-rs uses fixed Huffman codes, so its output is much larger than that of Java's zlib.
+        Ok(1) => flate2::Compression::new(2),
+        Ok(level) => flate2::Compression::new(level.min(9)),
+        Err(_) => flate2::Compression::default(),
+    };
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), level);
     encoder.write_all(records).expect("writing to memory");
     encoder.finish().expect("writing to memory")
+}
+
+fn snappy(records: &[u8]) -> Vec<u8> {
+    let mut out = XERIAL_MAGIC.to_vec();
+    out.extend_from_slice(&1_i32.to_be_bytes());
+    out.extend_from_slice(&1_i32.to_be_bytes());
+
+    let mut encoder = snap::raw::Encoder::new();
+    for block in records.chunks(XERIAL_BLOCK) {
+        let compressed = encoder.compress_vec(block).expect("a block is far below the format's limit");
+        out.extend_from_slice(&(compressed.len() as u32).to_be_bytes());
+        out.extend_from_slice(&compressed);
+    }
+    out
+}
+
+fn lz4(records: &[u8], compress: &dyn Fn(&[u8]) -> Vec<u8>) -> Vec<u8> {
+    // Version 1, with independent blocks of at most 64 KiB and no checksums (`Lz4BlockOutputStream`).
+    const DESCRIPTOR: [u8; 2] = [0x60, 0x40];
+    let mut out = LZ4_MAGIC.to_le_bytes().to_vec();
+    out.extend_from_slice(&DESCRIPTOR);
+    out.push((XxHash32::oneshot(0, &DESCRIPTOR) >> 8) as u8);
+
+    for block in records.chunks(LZ4_BLOCK) {
+        let compressed = compress(block);
+        let is_smaller = compressed.len() < block.len();
+        let size = if is_smaller { compressed.len() as u32 } else { block.len() as u32 | LZ4_NOT_COMPRESSED };
+        out.extend_from_slice(&size.to_le_bytes());
+        out.extend_from_slice(if is_smaller { &compressed } else { block });
+    }
+    out.extend_from_slice(&[0; 4]);
+    out
 }
 
 #[cfg(test)]

@@ -21,13 +21,14 @@ use thiserror::Error;
 pub use self::{
     aborted::AbortedFilter,
     builder::{BatchBuilder, ControlType, control_batch},
-    codec::{Codec, Compression},
+    codec::{Codec, Codecs, Compression, NativeCodecs},
+    decoder::has_exact_zstd_literals,
     end_marker::EndMarker,
     header::{
         BatchHeader, HEADER_LEN, LOG_OVERHEAD, MAGIC, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP,
     },
     record::{BorrowedRecord, Record, RecordHeader, Records},
-    retained::{RetainedRecord, emptied, retained},
+    retained::{RetainedRecord, emptied, retained, retained_with},
     stream::{PartialRecord, RecordStream},
 };
 

@@ -4,7 +4,7 @@
 use bytes::{Bytes, BytesMut};
 
 use super::{
-    BatchError, BatchHeader, Codec,
+    BatchError, BatchHeader, Codec, Codecs,
     header::{CONTROL, DELETE_HORIZON, HEADER_LEN, LOG_APPEND_TIME, LOG_OVERHEAD, NO_TIMESTAMP, TRANSACTIONAL},
     varint::{put_varint, put_varlong, read_varint, read_varlong, varlong_len},
 };
@@ -24,13 +24,23 @@ pub fn retained(
     kept: &[RetainedRecord<'_>],
     delete_horizon_ms: Option<i64>,
 ) -> Result<Bytes, BatchError> {
+    retained_with(header, kept, delete_horizon_ms, Codecs::PORTABLE)
+}
+
+/// Does the same as [`retained`] with `codecs`. A batch does not name its level, so it gets the codec's default.
+pub fn retained_with(
+    header: &BatchHeader,
+    kept: &[RetainedRecord<'_>],
+    delete_horizon_ms: Option<i64>,
+    codecs: Codecs,
+) -> Result<Bytes, BatchError> {
     let codec = header.codec()?;
     let base_timestamp = delete_horizon_ms.unwrap_or(kept[0].timestamp);
     let mut records = BytesMut::with_capacity(kept.iter().map(|record| record.bytes.len() + 10).sum());
     for record in kept {
         put_with_timestamp(&mut records, record.bytes, record.timestamp.wrapping_sub(base_timestamp))?;
     }
-    let records = if codec == Codec::None { records.freeze() } else { codec.compress(&records).into() };
+    let records = if codec == Codec::None { records.freeze() } else { codecs.compress(codec.into(), &records).into() };
     let newest = kept.iter().map(|record| record.timestamp).fold(NO_TIMESTAMP, i64::max);
     let horizon = if delete_horizon_ms.is_some() { DELETE_HORIZON } else { 0 };
     let changed = BatchHeader {

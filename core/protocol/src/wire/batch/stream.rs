@@ -6,7 +6,7 @@
 use std::io::{self, ErrorKind, Read};
 
 use super::{
-    BatchError, Codec,
+    BatchError, Codec, Codecs,
     decoder::{Decoder, failed},
     record::BorrowedRecord,
     varint::stream_varint,
@@ -49,13 +49,30 @@ impl From<io::Error> for Fault {
 
 const CUT: Fault = Fault::Record("the records end too early");
 
+impl Codecs {
+    /// Does the same as [`RecordStream::new`], with these codecs.
+    pub fn stream(self, codec: Codec, compressed: &[u8], limit: usize) -> Result<RecordStream<'_>, BatchError> {
+        let limit = self.within_budget(limit);
+        let chunk = vec![0; Decoder::chunk_bytes(codec)];
+        let source = Decoder::new(codec, compressed, self)?;
+        Ok(RecordStream {
+            codec,
+            source,
+            chunk,
+            position: 0,
+            filled: 0,
+            left: limit,
+            limit,
+            max_record_bytes: u32::MAX,
+        })
+    }
+}
+
 impl<'a> RecordStream<'a> {
     /// Opens a reader over `compressed`, a batch's records compressed with `codec`. Reading fails once more than `limit`
     /// bytes have been decompressed.
     pub fn new(codec: Codec, compressed: &'a [u8], limit: usize) -> Result<Self, BatchError> {
-        let chunk = vec![0; Decoder::chunk_bytes(codec)];
-        let source = Decoder::new(codec, compressed)?;
-        Ok(Self { codec, source, chunk, position: 0, filled: 0, left: limit, limit, max_record_bytes: u32::MAX })
+        Codecs::PORTABLE.stream(codec, compressed, limit)
     }
 
     /// Makes reading fail at a record whose length prefix exceeds `bytes` (`max.decompressed.message.bytes`).

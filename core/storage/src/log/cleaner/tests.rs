@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use lab_common::{sorted::SortedMap, work::measure};
-use lab_protocol::wire::batch::BatchBuilder;
+use lab_protocol::wire::batch::{BatchBuilder, Codecs};
 
 use super::{
     Cleaned, Cleaning, OffsetMap, Step,
@@ -243,7 +243,7 @@ fn the_work_for_keys_is_linear_and_is_done_in_jobs() {
         let mut in_jobs = 0;
         let (cleaned, outside) = clean_keys(keys, OffsetMap::new(128 << 20, 0.9), |work| {
             let mut result = None;
-            in_jobs += measure(|| result = run_work(work).ok());
+            in_jobs += measure(|| result = run_work(work, Codecs::PORTABLE).ok());
             result.unwrap()
         });
         assert_eq!(cleaned.records_after, u64::from(keys));

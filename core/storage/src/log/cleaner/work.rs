@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use lab_common::bug;
 use lab_protocol::wire::batch::{
-    Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT, RetainedRecord, emptied, retained,
+    Batch, BatchError, BorrowedRecord, Codecs, DEFAULT_DECOMPRESSED_LIMIT, RetainedRecord, emptied, retained_with,
 };
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +42,7 @@ impl Work {
     /// Runs this compaction job, and returns the key hashes that it found or the batches that it kept. Returns an error
     /// message if a batch cannot be decoded.
     pub fn run(&self) -> Result<WorkResult, String> {
-        run_work(self.clone())
+        run_work(self.clone(), Codecs::PORTABLE)
     }
 
     /// Returns the total size in bytes of the record batches that this compaction job reads.
@@ -56,15 +56,15 @@ impl Work {
     }
 }
 
-/// Does the same as [`Work::run`], without copying the job's key-to-offset map.
-pub fn run_work(work: Work) -> Result<WorkResult, String> {
+/// Does the same as [`Work::run`] with `codecs`, and without copying the job's key-to-offset map.
+pub fn run_work(work: Work, codecs: Codecs) -> Result<WorkResult, String> {
     let worked = match work {
-        Work::FindKeys { batches, from } => find_keys(&batches, from).map(WorkResult::Found),
-        Work::MapKeys { batches, from, mut map } => find_keys(&batches, from).map(|found| {
+        Work::FindKeys { batches, from } => find_keys(&batches, from, codecs).map(WorkResult::Found),
+        Work::MapKeys { batches, from, mut map } => find_keys(&batches, from, codecs).map(|found| {
             let have_fit = add_keys(&mut map, &found);
             WorkResult::Mapped { map: Arc::new(map), is_full: !have_fit }
         }),
-        Work::FilterRecords(filter) => filter.run().map(WorkResult::Filtered),
+        Work::FilterRecords(filter) => filter.run(codecs).map(WorkResult::Filtered),
     };
     worked.map_err(|error| error.to_string())
 }
@@ -91,10 +91,10 @@ pub struct Keys {
     pub keys: Vec<(KeyHash, i64)>,
 }
 
-fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, BatchError> {
+fn find_keys(batches: &[(i64, Option<Batch>)], from: i64, codecs: Codecs) -> Result<Vec<Keys>, BatchError> {
     let keys_of = |batch: &Batch| {
         let mut keys = Vec::new();
-        each_record(batch, |offset, _, record| {
+        each_record(batch, codecs, |offset, _, record| {
             keys.extend(record.key.filter(|_| offset >= from).map(|key| (KeyHash::of(key), offset)));
         })?;
         Ok(keys)
@@ -142,12 +142,12 @@ pub struct Filtered {
 }
 
 impl Filter {
-    fn run(&self) -> Result<Filtered, BatchError> {
+    fn run(&self, codecs: Codecs) -> Result<Filtered, BatchError> {
         let mut out = Vec::new();
         let mut filtered = Filtered::default();
         for judged in &self.batches {
             filtered.records_read += judged.batch.header.record_count as u64;
-            let (left, records) = self.filter_batch(judged)?;
+            let (left, records) = self.filter_batch(judged, codecs)?;
             filtered.records_kept += records;
             out.extend_from_slice(&left.unwrap_or_default());
         }
@@ -156,7 +156,7 @@ impl Filter {
 
     /// Compacts one batch by removing its obsolete records (`MemoryRecords.filterTo`). Returns the resulting encoded
     /// batch and the number of records kept. The batch is `None` if it is dropped entirely, header included.
-    fn filter_batch(&self, judged: &ClassifiedBatch) -> Result<(Option<Bytes>, u64), BatchError> {
+    fn filter_batch(&self, judged: &ClassifiedBatch, codecs: Codecs) -> Result<(Option<Bytes>, u64), BatchError> {
         let ClassifiedBatch { batch, is_void, is_last, ends_nothing } = judged;
         let header = &batch.header;
         let horizon = header.has_delete_horizon().then_some(header.base_timestamp);
@@ -164,7 +164,7 @@ impl Filter {
         if *is_void {
             return empty();
         }
-        let body = header.codec()?.decompress(&batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
+        let body = codecs.decompress(header.codec()?, &batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
         let mut kept = Vec::new();
         let mut has_tombstone = false;
         each_record_of(batch, &body, |offset, timestamp, bytes, record| {
@@ -183,7 +183,7 @@ impl Filter {
             return Ok((Some(batch.bytes.clone()), kept.len() as u64));
         }
         let horizon = if begins { Some(self.now_ms.saturating_add(self.delete_retention_ms)) } else { horizon };
-        Ok((Some(retained(header, &kept, horizon)?), kept.len() as u64))
+        Ok((Some(retained_with(header, &kept, horizon, codecs)?), kept.len() as u64))
     }
 
     /// Whether compaction keeps this record (`Cleaner.shouldRetainRecord`). It keeps each key's newest record, unless
@@ -201,8 +201,12 @@ impl Filter {
 }
 
 /// Decompresses `batch`, and calls `visit` with the offset, timestamp and content of each of its records.
-fn each_record(batch: &Batch, mut visit: impl FnMut(i64, i64, &BorrowedRecord<'_>)) -> Result<(), BatchError> {
-    let body = batch.header.codec()?.decompress(&batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
+fn each_record(
+    batch: &Batch,
+    codecs: Codecs,
+    mut visit: impl FnMut(i64, i64, &BorrowedRecord<'_>),
+) -> Result<(), BatchError> {
+    let body = codecs.decompress(batch.header.codec()?, &batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
     each_record_of(batch, &body, |offset, timestamp, _, record| visit(offset, timestamp, record))
 }
 

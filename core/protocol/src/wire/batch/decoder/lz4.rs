@@ -5,15 +5,16 @@ use std::io::{self, ErrorKind, Read};
 
 use twox_hash::XxHash32;
 
-use super::invalid;
+use super::{Codecs, invalid};
 
-const MAGIC: u32 = 0x184D_2204;
-const NOT_COMPRESSED: u32 = 1 << 31;
+pub(in super::super) const MAGIC: u32 = 0x184D_2204;
+pub(in super::super) const NOT_COMPRESSED: u32 = 1 << 31;
 /// An upper bound on the ratio of an LZ4 block's decompressed size to its compressed size. Each input byte adds at most
 /// 255 bytes of output.
 const MAX_EXPANSION: usize = 256;
 
 pub(in super::super) struct Lz4Decoder<'a> {
+    codecs: Codecs,
     rest: &'a [u8],
     block_checksums: bool,
     content_checksum: bool,
@@ -24,7 +25,7 @@ pub(in super::super) struct Lz4Decoder<'a> {
 }
 
 impl<'a> Lz4Decoder<'a> {
-    pub(super) fn new(compressed: &'a [u8]) -> io::Result<Self> {
+    pub(super) fn new(compressed: &'a [u8], codecs: Codecs) -> io::Result<Self> {
         let cut = || invalid("the frame's header is cut short");
         if compressed.len() < 6 {
             return Err(cut());
@@ -53,6 +54,7 @@ impl<'a> Lz4Decoder<'a> {
             return Err(invalid("the header's checksum is wrong"));
         }
         Ok(Self {
+            codecs,
             rest: &compressed[descriptor_end + 1..],
             block_checksums: flags & 0x10 != 0,
             content_checksum: flags & 0x04 != 0,
@@ -81,10 +83,13 @@ impl<'a> Lz4Decoder<'a> {
         let compressed = after.get(..len).ok_or_else(|| invalid("a block is cut short"))?;
         self.rest = &after[len..];
         let block = if size & NOT_COMPRESSED == 0 {
-            let room = self.max_block_bytes.min(len * MAX_EXPANSION);
-            lz4_flex::block::decompress(compressed, room)
-                .or_else(|why| with_zeros(compressed, room).ok_or(why))
-                .map_err(invalid)?
+            let room = self.codecs.within_budget(self.max_block_bytes.min(len * MAX_EXPANSION));
+            match self.codecs.native.and_then(|native| native.decompress_lz4(compressed, room)) {
+                Some(block) => block,
+                None => lz4_flex::block::decompress(compressed, room)
+                    .or_else(|why| with_zeros(compressed, room).ok_or(why))
+                    .map_err(invalid)?,
+            }
         } else {
             compressed.to_vec()
         };

@@ -11,11 +11,16 @@ mod gzip;
 mod lz4;
 mod snappy;
 mod zstd;
+mod zstd_literals;
 
 use std::io::{self, Error, ErrorKind, Read};
 
-pub(super) use self::snappy::XERIAL_MAGIC;
-use super::{BatchError, Codec};
+pub use self::zstd::has_exact_zstd_literals;
+pub(super) use self::{
+    lz4::{MAGIC as LZ4_MAGIC, NOT_COMPRESSED as LZ4_NOT_COMPRESSED},
+    snappy::XERIAL_MAGIC,
+};
+use super::{BatchError, Codec, Codecs};
 
 /// A reader that decompresses the records of one batch, with one variant per compression codec.
 pub(super) enum Decoder<'a> {
@@ -30,13 +35,13 @@ impl<'a> Decoder<'a> {
     /// Creates a decompressor for `compressed`, a batch's records compressed with `codec`. Fails if the start of the data,
     /// such as the gzip header, is invalid. Other errors appear only on reading, as with Kafka's
     /// `Compression.wrapForInput`.
-    pub(super) fn new(codec: Codec, compressed: &'a [u8]) -> Result<Self, BatchError> {
+    pub(super) fn new(codec: Codec, compressed: &'a [u8], codecs: Codecs) -> Result<Self, BatchError> {
         let decoder = match codec {
             Codec::None => Ok(Self::None(compressed)),
             Codec::Gzip => gzip::GzipDecoder::new(compressed).map(|d| Self::Gzip(Box::new(d))),
-            Codec::Snappy => snappy::SnappyDecoder::new(compressed).map(Self::Snappy),
-            Codec::Lz4 => lz4::Lz4Decoder::new(compressed).map(Self::Lz4),
-            Codec::Zstd => Ok(Self::Zstd(zstd::ZstdDecoder::new(compressed))),
+            Codec::Snappy => snappy::SnappyDecoder::new(compressed, codecs).map(Self::Snappy),
+            Codec::Lz4 => lz4::Lz4Decoder::new(compressed, codecs).map(Self::Lz4),
+            Codec::Zstd => Ok(Self::Zstd(zstd::ZstdDecoder::new(compressed, codecs))),
         };
         decoder.map_err(|error| failed(codec, &error))
     }
@@ -75,7 +80,9 @@ mod tests {
 
     fn read_all(codec: Codec, compressed: &[u8]) -> Result<Vec<u8>, BatchError> {
         let mut out = Vec::new();
-        Decoder::new(codec, compressed)?.read_to_end(&mut out).map_err(|error| failed(codec, &error))?;
+        Decoder::new(codec, compressed, Codecs::PORTABLE)?
+            .read_to_end(&mut out)
+            .map_err(|error| failed(codec, &error))?;
         Ok(out)
     }
 

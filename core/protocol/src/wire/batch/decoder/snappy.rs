@@ -3,7 +3,7 @@
 
 use std::io::{self, Read};
 
-use super::invalid;
+use super::{Codecs, invalid};
 
 /// The magic bytes that start a stream in snappy-java's "xerial" framing, which the Java client puts around Snappy
 /// blocks. librdkafka reads this framing too, but writes raw blocks without it.
@@ -13,6 +13,7 @@ pub(in super::super) const XERIAL_MAGIC: &[u8; 8] = b"\x82SNAPPY\0";
 const HEADER_LEN: usize = 16;
 
 pub(in super::super) struct SnappyDecoder<'a> {
+    codecs: Codecs,
     rest: &'a [u8],
     block: Vec<u8>,
     position: usize,
@@ -20,11 +21,11 @@ pub(in super::super) struct SnappyDecoder<'a> {
 }
 
 impl<'a> SnappyDecoder<'a> {
-    pub(super) fn new(compressed: &'a [u8]) -> io::Result<Self> {
+    pub(super) fn new(compressed: &'a [u8], codecs: Codecs) -> io::Result<Self> {
         if compressed.is_empty() {
             return Err(invalid("there is nothing to decompress"));
         }
-        let mut decoder = Self { rest: &[], block: Vec::new(), position: 0, done: false };
+        let mut decoder = Self { codecs, rest: &[], block: Vec::new(), position: 0, done: false };
         if compressed.len() >= HEADER_LEN && compressed.starts_with(XERIAL_MAGIC) {
             decoder.rest = &compressed[HEADER_LEN..];
         } else {
@@ -38,7 +39,7 @@ impl<'a> SnappyDecoder<'a> {
         let len = snap::raw::decompress_len(block).map_err(invalid)?;
         // A block expands at most about 22 times (3 bytes yield 64), so reject a larger declared size before
         // allocating.
-        if len > block.len().saturating_mul(32) {
+        if len > self.codecs.within_budget(block.len().saturating_mul(32)) {
             return Err(invalid("the announced size cannot be true"));
         }
         (self.position, self.block) = (0, vec![0; len]);
