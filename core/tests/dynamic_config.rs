@@ -98,6 +98,9 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
 /// tested in `core/testdata/sim/cordon.txt`, and tiered storage in the scripts `tiered-*.txt` beside it. The recorded
 /// responses in `core/testdata/answers` cover dead letters, streams groups and `max.decompressed.message.bytes`.
 const TESTED_SEPARATELY: &[&str] = &[
+    // Only real nodes have these levels. See `native/tests/suite/cluster/codecs.rs`.
+    "compression.lz4.level",
+    "compression.zstd.level",
     "cordoned.log.dirs",
     "group.consumer.assignment.interval.ms",
     "group.share.assignment.interval.ms",

@@ -58,7 +58,11 @@ fn run_workload(sh: &Shell, binary: &Path, dir: &Path, bootstrap: &str, up: &mut
         bail!("the cluster to be recorded did not start");
     }
     let orders: String = (0..100).map(|number| format!("order {number}\n")).collect();
-    cmd!(sh, "{binary} topics create orders --partitions 2 --bootstrap {bootstrap}").quiet().ignore_stdout().run()?;
+    // The broker compresses with libzstd, which the replay does not have.
+    cmd!(sh, "{binary} topics create orders --partitions 2 --config compression.type=zstd --bootstrap {bootstrap}")
+        .quiet()
+        .ignore_stdout()
+        .run()?;
     cmd!(sh, "{binary} produce orders --bootstrap {bootstrap}").quiet().ignore_stderr().stdin(&orders).run()?;
     cmd!(sh, "{binary} kill 1 --dir {dir}").quiet().ignore_stdout().run()?;
     cmd!(sh, "{binary} start 1 --dir {dir}").quiet().ignore_stdout().run()?;

@@ -255,7 +255,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Broker,
-        "Batches that a broker recompresses because of compression.type hold the same records as in Kafka, but the bytes differ: gzip honors its level, while LZ4 and zstd ignore compression.lz4.level and compression.zstd.level.",
+        "Batches that a broker recompresses because of compression.type hold the same records as in Kafka, but the bytes differ. Simulated brokers ignore compression.lz4.level and compression.zstd.level.",
     ),
     choice(Area::Broker, "The uniform and simple assignors balance as Kafka's do, but may choose other members."),
     not_built(Area::Broker, "Custom server-side assignors are not supported."),

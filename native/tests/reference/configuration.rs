@@ -63,6 +63,9 @@ fn update_mode(key: &ConfigKey) -> &'static str {
 fn without_effect(scopes: &[Scope]) -> String {
     let ignored = scopes.iter().flat_map(|scope| keys(*scope)).filter(|key| !key.is_acted_on() && !key.internal);
     let mut names: Vec<&str> = ignored.map(|key| key.name).collect();
+    if names.is_empty() {
+        return "None.".into();
+    }
     names.sort_unstable();
     let groups = names.chunk_by(|a, b| a.split('.').next() == b.split('.').next());
     groups.map(|group| format!("- {}\n", code_list(group))).collect()

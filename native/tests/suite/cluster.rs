@@ -1,6 +1,7 @@
 //! Tests of a real cluster: processes, sockets, files and signals. Each test has its own ports and processes, and waits
 //! for conditions instead of relying on timing.
 
+mod codecs;
 mod processes;
 mod tiered;
 

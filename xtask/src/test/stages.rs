@@ -288,10 +288,11 @@ fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
 
 /// Type-checks the binary, the tasks and all their tests for macOS, and `cargo xtask lab` for Windows.
 pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
-    // Replaces ring's build script, which needs a C compiler for macOS. A check links nothing.
-    let without_c = format!("target.{}.ring_core_0_17_14_.rustc-link-lib=[]", tools::MACOS);
+    // Replaces the build scripts that need a C compiler for macOS. A check links nothing.
+    let without_c = |library| format!("--config=target.{}.{library}.rustc-link-lib=[]", tools::MACOS);
+    let [ring, lz4, zstd] = ["ring_core_0_17_14_", "lz4", "zstd"].map(without_c);
     let checks: [(&str, &[&str]); 2] = [
-        (tools::MACOS, &["--workspace", "--exclude", "lab-web", "--all-targets", "--config", &without_c]),
+        (tools::MACOS, &["--workspace", "--exclude", "lab-web", "--all-targets", &ring, &lz4, &zstd]),
         (tools::WINDOWS, &["--package", "xtask-page"]),
     ];
 

@@ -29,7 +29,9 @@ impl Field {
 pub const TOPIC_ACTED_ON: &[&str] = &[
     "cleanup.policy",
     "compression.gzip.level",
+    "compression.lz4.level",
     "compression.type",
+    "compression.zstd.level",
     "delete.retention.ms",
     "errors.deadletterqueue.group.enable",
     "file.delete.delay.ms",

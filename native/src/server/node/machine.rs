@@ -6,7 +6,6 @@ use std::{cell::RefCell, rc::Rc, sync::Arc, thread};
 use lab_common::id::{ConnId, EventId, NodeId, NodeKind};
 use lab_grader::fault::Injector;
 use lab_runtime::{
-    job::{Job, JobResult},
     machine::{Ctx, Input, Machine, Now, Outbox},
     trace::Event,
 };
@@ -24,6 +23,7 @@ use tokio::{
 use super::{
     channel::{CapturedFrame, Report},
     faults::{self, CountedFault},
+    jobs::run_job,
     journal::Journal,
     recorder::{Recorded, Recording},
     requests::Requests,
@@ -268,10 +268,6 @@ fn tap(requests: &Rc<RefCell<Requests>>, watch: Option<&Rc<RefCell<Watch>>>) -> 
             watch.borrow_mut().observe(&passing);
         }
     })
-}
-
-fn run_job(job: Job) -> JobResult {
-    job.run()
 }
 
 /// Converts a trace event of `node` into the event that the web page shows. `incarnation` is a number that changes each

@@ -7,6 +7,7 @@ pub(crate) mod endpoint;
 pub(crate) mod faults;
 mod format;
 pub(crate) mod health;
+mod jobs;
 mod journal;
 mod listen;
 mod lock;

@@ -19,7 +19,7 @@ use lab_sim::{
 use lab_storage::disk::Disk;
 use tracing::{error, info};
 
-use super::machine::Viewed;
+use super::{jobs::finish_small_job, machine::Viewed};
 use crate::base::{
     disk::FileDisk,
     failure::{Failure, Outcome, While},
@@ -122,8 +122,8 @@ impl<M> Recorded<M> {
     }
 }
 
-impl<M: Viewed> Machine for Recorded<M> {
-    fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
+impl<M: Viewed> Recorded<M> {
+    fn step(&mut self, ctx: &mut Ctx<'_>, input: Input) {
         let Some(Recording { recorder, path }) = &mut self.recording else { return self.machine.handle(ctx, input) };
         if is_secret_request(&input) {
             error!("the recording {} ends here, because the next request holds a password", path.display());
@@ -141,6 +141,15 @@ impl<M: Viewed> Machine for Recorded<M> {
         } else if ctx.out.written().contains(&Output::Exit) {
             recorder.end();
             self.recording = None;
+        }
+    }
+}
+
+impl<M: Viewed> Machine for Recorded<M> {
+    fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
+        self.step(ctx, input);
+        while let Some(done) = finish_small_job(ctx.out) {
+            self.step(ctx, done);
         }
     }
 

@@ -102,7 +102,7 @@ pub(super) fn enable_tls<M: Viewed>(driver: &Driver<Injector<Recorded<M>>, FileD
             let proposed = dynamic.into_iter().map(|(key, value)| (key, value.expose().to_owned())).collect();
             JobResult::StoresChecked(current.validate(&proposed))
         }
-        job => job.run(),
+        job => super::jobs::run_job(job),
     });
     spawn_local(async move {
         loop {
