@@ -105,6 +105,11 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.timers.when(self.partition, timer).is_some()
     }
 
+    /// Returns this partition's timers in the order of their names, from `first` on.
+    pub(crate) fn timers_from(&self, first: S::Timer) -> impl Iterator<Item = &S::Timer> {
+        self.timers.names_from(self.partition, first)
+    }
+
     pub fn cancel_timer(&mut self, timer: &S::Timer) {
         self.timers.cancel(self.partition, timer);
     }

@@ -49,6 +49,10 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.due.retain(|(_, id)| !gone(id));
     }
 
+    pub(super) fn names_from(&self, partition: i32, first: Name) -> impl Iterator<Item = &Name> {
+        self.by_name.range((partition, first)..).map_while(move |((of, name), _)| (*of == partition).then_some(name))
+    }
+
     pub fn deadline(&self) -> Option<Time> {
         self.due.first().map(|&(at, _)| at)
     }

@@ -70,7 +70,7 @@ impl Shard {
             env.image.topic_by_id(topic_id).is_none(),
             "cannot delete the offsets of {topic}: the topic still exists"
         );
-        let gone = self.offsets.deletable().filter(|(_, p, id)| p.topic == topic && (id.is_zero() || *id == topic_id));
+        let gone = self.offsets.deletable(topic).filter(|(.., id)| id.is_zero() || *id == topic_id);
         let gone: SortedSet<_> = gone.map(|(group, partition, _)| (group, partition)).collect();
         let records: Vec<_> = gone.into_iter().map(|(group, partition)| tombstone(group, partition)).collect();
         if !records.is_empty() {

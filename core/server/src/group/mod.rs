@@ -12,6 +12,7 @@ pub mod record;
 
 // One group of the classic protocol, one consumer, share or streams group, and the timers of groups.
 pub mod classic;
+mod counts;
 pub(crate) mod modern;
 pub mod timer;
 

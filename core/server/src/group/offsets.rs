@@ -41,6 +41,10 @@ pub struct Offsets {
     inherited_to: i64,
     /// The offset commits of each open transaction, by producer id. They take effect only if the transaction commits.
     transactional: SortedMap<i64, PendingOffsets>,
+    /// The group, partition and producer ID of each offset commit in `transactional`.
+    unstable: SortedSet<(String, TopicPartition, i64)>,
+    /// Each topic with each group that has an offset for it in `latest`.
+    readers: SortedSet<(String, String)>,
 }
 
 #[derive(Clone, Debug)]
@@ -61,24 +65,41 @@ impl Offsets {
         if value.is_none() && !self.transactional.is_empty() {
             self.remove_transactional(&(key.group.clone(), partition.clone()));
         }
-        set(&mut self.latest, &key.group, partition.clone(), value.clone());
-        self.pending.push_back(Pending { at, group: key.group.clone(), partition, value });
+        self.write(Pending { at, group: key.group.clone(), partition, value });
+    }
+
+    fn write(&mut self, change: Pending) {
+        let Pending { group, partition, value, .. } = &change;
+        let had_offset = set(&mut self.latest, group, partition.clone(), value.clone());
+        let reader = || (partition.topic.clone(), group.clone());
+        if value.is_some() && !had_offset {
+            self.readers.insert(reader());
+        } else if value.is_none() && self.of_topic(group, &partition.topic).next().is_none() {
+            self.readers.remove(&reader());
+        }
+        self.pending.push_back(change);
     }
 
     fn remove_transactional(&mut self, key: &(String, TopicPartition)) {
         if bug!(DeletedOffsetsReturn) {
             return;
         }
-        self.transactional.retain(|_, waiting| {
+        let producers: Vec<i64> = self.producers_of(&key.0, &key.1).collect();
+        for producer_id in producers {
+            self.unstable.remove(&(key.0.clone(), key.1.clone(), producer_id));
+            let waiting = self.transactional.get_mut(&producer_id).expect("an unstable offset has a transaction");
             waiting.remove(key);
-            !waiting.is_empty()
-        });
+            if waiting.is_empty() {
+                self.transactional.remove(&producer_id);
+            }
+        }
     }
 
     /// Records an offset commit that takes effect only when the open transaction of `producer_id` commits. `at` is the
     /// offset of its record in `__consumer_offsets`.
     pub fn add_transactional(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
+        self.unstable.insert((key.group.clone(), partition.clone(), producer_id));
         self.transactional.entry(producer_id).or_default().insert((key.group, partition), (at, value));
     }
 
@@ -88,47 +109,61 @@ impl Offsets {
     pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
         bug!(AbortedOffsetsCount => committed = true);
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();
-        for ((group, partition), (recorded_at, value)) in waited.filter(|_| committed) {
-            if self.get(&group, &partition, true).is_none_or(|known| known.at < recorded_at) {
+        for ((group, partition), (recorded_at, value)) in waited {
+            self.unstable.remove(&(group.clone(), partition.clone(), producer_id));
+            if committed && self.get(&group, &partition, true).is_none_or(|known| known.at < recorded_at) {
                 let value = Some(OffsetAndMetadata::of_record(recorded_at, &value));
-                set(&mut self.latest, &group, partition.clone(), value.clone());
-                self.pending.push_back(Pending { at, group, partition, value });
+                self.write(Pending { at, group, partition, value });
             }
         }
     }
 
     /// Whether an open transaction has a pending offset for this group and partition.
     pub fn is_unstable(&self, group: &str, partition: &TopicPartition) -> bool {
-        !self.transactional.is_empty() && {
-            let key = (group.to_owned(), partition.clone());
-            self.transactional.values().any(|waiting| waiting.contains_key(&key))
-        }
+        !self.unstable.is_empty() && self.producers_of(group, partition).next().is_some()
+    }
+
+    fn producers_of(&self, group: &str, partition: &TopicPartition) -> impl Iterator<Item = i64> {
+        let key = |producer_id| (group.to_owned(), partition.clone(), producer_id);
+        self.unstable.range(key(i64::MIN)..=key(i64::MAX)).map(|&(.., producer_id)| producer_id)
+    }
+
+    /// Returns the partition and producer ID of each of the group's offset commits in open transactions.
+    fn unstable_of(&self, group: &str) -> Vec<(&TopicPartition, i64)> {
+        let from = self.unstable.range((group.to_owned(), TopicPartition::new("", i32::MIN), i64::MIN)..);
+        from.take_while(|(of, ..)| of == group).map(|(_, partition, producer_id)| (partition, *producer_id)).collect()
     }
 
     /// Returns the offsets that open transactions have committed for `group`.
     pub(crate) fn unstable(&self, group: &str) -> Vec<(TopicPartition, i64)> {
-        let waiting = self.transactional.values().flatten().filter(|((of, _), _)| of == group);
+        let producers: SortedSet<i64> = self.unstable_of(group).into_iter().map(|(_, id)| id).collect();
+        let waiting = producers.iter().flat_map(|id| &self.transactional[id]).filter(|((of, _), _)| of == group);
         waiting.map(|((_, partition), (_, value))| (partition.clone(), value.offset)).collect()
     }
 
     /// Whether an open transaction has any pending offset for this group.
     pub fn has_unstable(&self, group: &str) -> bool {
-        self.transactional.values().flat_map(SortedMap::keys).any(|(of, _)| of == group)
+        !self.unstable_of(group).is_empty()
     }
 
-    /// Returns (group id, partition, topic id) for every offset commit, including those in open transactions. The
-    /// caller uses the list to find the offsets of a deleted topic.
-    pub(super) fn deletable(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
-        let written = self.latest.iter().flat_map(|(group, offsets)| {
-            offsets.iter().map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))
+    /// Returns (group id, partition, topic id) for every offset commit for `topic`, including those in open transactions.
+    pub(super) fn deletable(&self, topic: &str) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
+        let readers = self.readers.range((topic.to_owned(), String::new())..).take_while(move |(of, _)| of == topic);
+        let written = readers.flat_map(|(topic, group)| {
+            self.of_topic(group, topic).map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))
         });
-        written.chain(self.in_transactions())
+        written.chain(self.in_transactions().filter(move |(_, partition, _)| partition.topic == topic))
+    }
+
+    fn of_topic(&self, group: &str, topic: &str) -> impl Iterator<Item = (&TopicPartition, &OffsetAndMetadata)> {
+        let partitions = TopicPartition::new(topic, i32::MIN)..=TopicPartition::new(topic, i32::MAX);
+        self.latest.get(group).map(|offsets| offsets.range(partitions)).into_iter().flatten()
     }
 
     /// Returns the partitions for which `group` has committed an offset. Includes commits that are not yet replicated
     /// or are in an open transaction.
     pub(super) fn partitions_of(&self, group: &str) -> SortedSet<&TopicPartition> {
-        let pending = self.in_transactions().filter(|(of, ..)| *of == group).map(|(_, partition, _)| partition);
+        let pending = self.unstable_of(group).into_iter().map(|(partition, _)| partition);
         self.latest.get(group).into_iter().flat_map(SortedMap::keys).chain(pending).collect()
     }
 
@@ -183,25 +218,23 @@ impl Offsets {
     }
 }
 
+/// Sets or deletes an offset, and returns whether there was one.
 fn set(
     offsets: &mut SortedMap<String, GroupOffsets>,
     group: &str,
     partition: TopicPartition,
     value: Option<OffsetAndMetadata>,
-) {
-    match value {
-        Some(value) => {
-            offsets.entry(group.to_owned()).or_default().insert(partition, value);
-        }
-        None => {
-            if let Some(of_group) = offsets.get_mut(group) {
-                of_group.remove(&partition);
-                if of_group.is_empty() {
-                    offsets.remove(group);
-                }
-            }
-        }
+) -> bool {
+    if let Some(value) = value {
+        return offsets.entry(group.to_owned()).or_default().insert(partition, value).is_some();
     }
+
+    let Some(of_group) = offsets.get_mut(group) else { return false };
+    let removed = of_group.remove(&partition);
+    if of_group.is_empty() {
+        offsets.remove(group);
+    }
+    removed.is_some()
 }
 
 impl OffsetAndMetadata {
@@ -214,6 +247,39 @@ impl OffsetAndMetadata {
             commit_timestamp_ms: value.commit_timestamp,
             expire_timestamp_ms: Some(value.expire_timestamp).filter(|&ms| ms != -1),
             topic_id: value.topic_id,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_indexes_agree_with_a_scan() {
+        let mut rng = fastrand::Rng::with_seed(1);
+        let mut offsets = Offsets::default();
+        for at in 0..500 {
+            let key = OffsetCommitKey {
+                group: rng.u8(..2).to_string(),
+                topic: rng.u8(..2).to_string(),
+                partition: rng.i32(-1..1),
+            };
+            match rng.u8(..4) {
+                0 => offsets.replay(at, &key, Some(&OffsetCommitValue::default())),
+                1 => offsets.replay(at, &key, None),
+                2 => offsets.add_transactional(at, rng.i64(0..4), key, OffsetCommitValue::default()),
+                _ => offsets.transaction_ended(at, rng.i64(0..4), rng.bool()),
+            }
+
+            let unstable = offsets
+                .transactional
+                .iter()
+                .flat_map(|(id, waiting)| waiting.keys().cloned().map(|(group, partition)| (group, partition, *id)));
+            assert_eq!(offsets.unstable, unstable.collect());
+            let readers =
+                offsets.latest.iter().flat_map(|(group, all)| all.keys().map(|it| (it.topic.clone(), group.clone())));
+            assert_eq!(offsets.readers, readers.collect());
         }
     }
 }

@@ -117,7 +117,7 @@ impl GroupCoordinator {
                 // Respond only after the records that the leave caused are committed.
                 env.append(Vec::new(), Continuation::Answer(reply, response.into()));
             }
-            None if let Some(group) = shard.modern.get(&group_id).filter(|group| group.is_consumer()) => {
+            None if let Some(group) = shard.modern.get_mut(&group_id).filter(|group| group.is_consumer()) => {
                 group.classic_leave(env, reply, members)
             }
             None => {
@@ -181,11 +181,10 @@ impl Shard {
         if let Some(group) = self.groups.get_mut(id) {
             return group.join(env, caller, request);
         }
-        let replaced = self.modern.get(id);
-        if let Some(group) = replaced.filter(|group| group.is_share() || !group.is_empty()) {
+        if let Some(group) = self.modern.get_mut(id).filter(|group| group.is_share() || !group.is_empty()) {
             return group.classic_join(env, caller, request);
         }
-        let mut records = replaced.map(|group| group.tombstones()).unwrap_or_default();
+        let mut records = self.modern.get(id).map(|group| group.tombstones()).unwrap_or_default();
         // Only a member without an id can create a group.
         if request.member_id != UNKNOWN_MEMBER_ID {
             return env.respond(caller.reply, join_error(&request.member_id, ErrorCode::UnknownMemberId));

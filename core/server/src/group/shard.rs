@@ -141,7 +141,7 @@ impl CoordinatorShard for Shard {
             GroupRecord::Modern(record) => return self.modern_written(env, *record),
             GroupRecord::Group(_, Some(_)) => return,
             GroupRecord::Group(ref key, None) => {
-                env.cancel_timers(|timer| timer.group == key.group && timer.what.is_classic());
+                env.cancel_group_timers(&key.group, GroupTimerKind::is_classic);
                 // The members of a group that is being upgraded must rejoin.
                 self.groups
                     .get_mut(&key.group)
@@ -198,7 +198,7 @@ impl CoordinatorShard for Shard {
                     && let Some(mut group) = self.remove_group(&group, env.ctx.now.wall_ms)
                 {
                     group.unload(env, error);
-                    env.cancel_timers(|timer| timer.group == group.id && timer.what.is_classic());
+                    env.cancel_group_timers(&group.id, GroupTimerKind::is_classic);
                 }
             }
             Continuation::Assignment { group, generation, assignments } => {

@@ -2,6 +2,7 @@
 //! directly. The first word after a command names the client.
 
 mod script;
+mod work;
 
 use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 

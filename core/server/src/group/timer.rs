@@ -1,5 +1,7 @@
 //! Group coordinator timers.
 
+use super::Env;
+
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GroupTimer {
     pub group: String,
@@ -31,5 +33,17 @@ pub enum GroupTimerKind {
 impl GroupTimerKind {
     pub(super) fn is_classic(&self) -> bool {
         matches!(self, Self::Join | Self::Sync | Self::Session { .. })
+    }
+}
+
+impl Env<'_, '_> {
+    /// Cancels the timers of `group` whose kind `is_selected`.
+    pub(super) fn cancel_group_timers(&mut self, group: &str, is_selected: fn(&GroupTimerKind) -> bool) {
+        let first = GroupTimer { group: group.to_owned(), what: GroupTimerKind::Join };
+        let of_group = self.timers_from(first).take_while(|timer| timer.group == group);
+        let selected: Vec<GroupTimer> = of_group.filter(|timer| is_selected(&timer.what)).cloned().collect();
+        for timer in &selected {
+            self.cancel_timer(timer);
+        }
     }
 }

@@ -44,7 +44,7 @@ impl ClassicGroup {
         match self.state {
             State::Empty | State::Dead => true,
             State::PreparingRebalance => {
-                self.members.get(member_id).is_some_and(Member::is_awaiting_join) || self.awaiting_join() < max
+                self.members.get(member_id).is_some_and(Member::is_awaiting_join) || self.tally.awaiting_join < max
             }
             State::CompletingRebalance | State::Stable => {
                 self.members.contains_key(member_id) || self.members.len() < max
@@ -155,7 +155,7 @@ impl ClassicGroup {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
         {
-            self.members.get_mut(member_id).expect("the member has just joined").joined_in_vain = true;
+            self.edit_member(member_id, |member| member.joined_in_vain = true);
             let error_code = ErrorCode::UnknownServerError.code();
             env.respond(reply, JoinGroupResponse { error_code, ..Default::default() });
         }
@@ -163,13 +163,15 @@ impl ClassicGroup {
 
     /// Updates the member's protocols and timeouts from the request, and holds its JoinGroup until the join phase ends.
     fn update_member(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest, member_id: &str) {
-        let member = self.members.get_mut(member_id).expect("the member was validated");
-        member.protocols = request.protocols.iter().map(|p| (p.name.clone(), p.metadata.clone())).collect();
-        member.rebalance_timeout_ms = rebalance_timeout_ms(&caller.reply, request);
-        member.session_timeout_ms = request.session_timeout_ms;
-        // A new JoinGroup means that the client abandoned any earlier one, to which Kafka never responds.
-        member.joined_in_vain = false;
-        if let Some(earlier) = member.awaiting_join.replace(caller.reply) {
+        let earlier = self.edit_member(member_id, |member| {
+            member.protocols = request.protocols.iter().map(|p| (p.name.clone(), p.metadata.clone())).collect();
+            member.rebalance_timeout_ms = rebalance_timeout_ms(&caller.reply, request);
+            member.session_timeout_ms = request.session_timeout_ms;
+            // A new JoinGroup means that the client abandoned any earlier one, to which Kafka never responds.
+            member.joined_in_vain = false;
+            member.awaiting_join.replace(caller.reply)
+        });
+        if let Some(earlier) = earlier.expect("the member was validated") {
             env.respond(earlier, join_error(member_id, ErrorCode::RebalanceInProgress));
         }
     }
@@ -219,7 +221,7 @@ impl ClassicGroup {
             let response = lab_protocol::wire::sync_group::SyncGroupResponse { error_code, ..Default::default() };
             env.respond(reply, response);
         }
-        let mut member = self.members.remove(old).expect("static members are members");
+        let mut member = self.take_member(old).expect("static members are members");
         let rejoin = StaticRejoin {
             group: self.id.clone(),
             instance_id: instance_id.to_owned(),
@@ -233,7 +235,7 @@ impl ClassicGroup {
         self.cancel_session(env, old);
         new.clone_into(&mut member.id);
         member.is_new = false;
-        self.members.insert(new.to_owned(), member);
+        self.put_member(member);
         if self.is_leader(old) {
             self.leader = Some(new.to_owned());
         }
@@ -268,10 +270,11 @@ impl ClassicGroup {
             }
             Err(error) if self.members.contains_key(new) => {
                 let reply = self.take_join(new);
-                let member = self.members.get_mut(new).expect("checked by the match guard");
-                member.protocols.clone_from(&rejoin.old_protocols);
-                member.rebalance_timeout_ms = rejoin.old_rebalance_timeout_ms;
-                member.session_timeout_ms = rejoin.old_session_timeout_ms;
+                self.edit_member(new, |member| {
+                    member.protocols.clone_from(&rejoin.old_protocols);
+                    member.rebalance_timeout_ms = rejoin.old_rebalance_timeout_ms;
+                    member.session_timeout_ms = rejoin.old_session_timeout_ms;
+                });
                 self.replace_static(env, &rejoin.instance_id, new, &rejoin.old_member_id);
                 self.refresh_session(env, &rejoin.old_member_id);
                 if let Some(reply) = reply {

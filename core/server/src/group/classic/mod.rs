@@ -17,6 +17,7 @@ use lab_common::{
     bug,
     hash::hash_map_slot,
     sorted::{SortedMap, SortedSet},
+    work,
 };
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -29,6 +30,7 @@ use lab_runtime::reply::Reply;
 
 pub(super) use self::join::KNOWN_MEMBER_ID_SINCE;
 use self::member::Member;
+use super::counts::{Counts, Update};
 
 /// The protocol type of consumer groups. It is the only protocol type for which the coordinator parses the members'
 /// metadata, to learn their subscriptions.
@@ -82,7 +84,9 @@ pub struct ClassicGroup {
     pub(super) protocol_type: Option<String>,
     pub(super) protocol: Option<String>,
     pub(super) leader: Option<String>,
+    /// Change a member's protocols or its JoinGroup only through `edit_member`, which keeps `tally` current.
     pub(super) members: SortedMap<String, Member>,
+    tally: Tally,
     /// The member id of each static member, by instance id.
     pub(super) static_members: BTreeMap<String, String>,
     /// The member ids that were issued to new clients, which must now send JoinGroup again with that id (KIP-394).
@@ -98,6 +102,26 @@ pub struct ClassicGroup {
     pub(super) subscribed_topics: Option<SortedSet<String>>,
 }
 
+/// Sums over the members, so that a JoinGroup request visits no other member.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Tally {
+    awaiting_join: usize,
+    /// How often each protocol (assignor) appears in the members' lists (`incrementSupportedProtocols`). As in Kafka, a
+    /// member that lists a protocol twice is counted twice.
+    protocols: Counts<String>,
+}
+
+impl Tally {
+    fn update(&mut self, member: &Member, update: Update) {
+        if member.is_awaiting_join() {
+            update.apply(&mut self.awaiting_join);
+        }
+        for (name, _) in &member.protocols {
+            self.protocols.update(name, update);
+        }
+    }
+}
+
 impl ClassicGroup {
     pub fn new(id: &str, now_ms: i64) -> Self {
         Self {
@@ -110,6 +134,7 @@ impl ClassicGroup {
             protocol: None,
             leader: None,
             members: SortedMap::new(),
+            tally: Tally::default(),
             static_members: BTreeMap::new(),
             pending_join: SortedSet::new(),
             pending_sync: SortedSet::new(),
@@ -162,6 +187,12 @@ impl ClassicGroup {
             State::Dead => true,
         };
         assert!(allowed, "group {} cannot go from {:?} to {to:?}", self.id, self.state);
+        work::debug_check(|| {
+            let mut tally = Tally::default();
+            self.members.values().for_each(|member| tally.update(member, Update::Add));
+            assert_eq!(self.tally, tally, "the tally of group {}", self.id);
+        });
+
         self.previous_state = self.state;
         self.state = to;
         self.state_since_ms = wall_ms;
@@ -177,13 +208,35 @@ impl ClassicGroup {
         }
         self.leader.get_or_insert_with(|| member.id.clone());
         self.pending_join.remove(&member.id);
-        self.members.insert(member.id.clone(), member);
+        self.put_member(member);
+    }
+
+    fn put_member(&mut self, member: Member) {
+        self.tally.update(&member, Update::Add);
+        if let Some(replaced) = self.members.insert(member.id.clone(), member) {
+            self.tally.update(&replaced, Update::Remove);
+        }
+    }
+
+    fn take_member(&mut self, member_id: &str) -> Option<Member> {
+        let member = self.members.remove(member_id)?;
+        self.tally.update(&member, Update::Remove);
+        Some(member)
+    }
+
+    /// Returns the result of `edit`, or `None` if there is no such member.
+    pub(super) fn edit_member<T>(&mut self, member_id: &str, edit: impl FnOnce(&mut Member) -> T) -> Option<T> {
+        let member = self.members.get_mut(member_id)?;
+        self.tally.update(member, Update::Remove);
+        let result = edit(member);
+        self.tally.update(member, Update::Add);
+        Some(result)
     }
 
     /// Removes a member from the group, and picks a new leader if needed. Returns the removed member, or `None` if the
     /// id is unknown or was issued but never used to join.
     pub(super) fn remove(&mut self, member_id: &str) -> Option<Member> {
-        let removed = self.members.remove(member_id);
+        let removed = self.take_member(member_id);
         if let Some(instance_id) = removed.as_ref().and_then(|m| m.instance_id.as_ref()) {
             self.static_members.remove(instance_id);
         }
@@ -225,7 +278,7 @@ impl ClassicGroup {
     }
 
     pub(super) fn all_joined(&self) -> bool {
-        self.pending_join.is_empty() && self.members.values().all(Member::is_awaiting_join)
+        self.pending_join.is_empty() && self.tally.awaiting_join == self.members.len()
     }
 
     /// Returns the longest rebalance timeout of any member.
@@ -233,14 +286,9 @@ impl ClassicGroup {
         self.members.values().map(|m| m.rebalance_timeout_ms).max().map_or(0, |ms| u64::try_from(ms).unwrap_or(0))
     }
 
-    /// Counts how often each protocol (assignor) appears in the members' protocol lists
-    /// (`incrementSupportedProtocols`). Callers treat a protocol as supported by all if its count equals the number of
-    /// members. As in Kafka, a member that lists a protocol twice is counted twice.
-    fn supported_protocols(&self) -> SortedMap<&str, usize> {
-        let mut times = SortedMap::new();
-        let names = self.members.values().flat_map(|m| &m.protocols).map(|(name, _)| name.as_str());
-        names.for_each(|name| *times.entry(name).or_default() += 1);
-        times
+    /// Whether the members list `protocol` as often as there are members, which is Kafka's test for support by all.
+    fn is_supported(&self, protocol: &String) -> bool {
+        !self.members.is_empty() && self.tally.protocols.of(protocol) == self.members.len()
     }
 
     /// Returns the protocols (assignors) that every member supports.
@@ -248,10 +296,13 @@ impl ClassicGroup {
     /// As in Kafka, a protocol must be listed exactly as often as there are members, so one that a member lists twice
     /// is left out. If that leaves none, this method ignores the duplicates, whereas Kafka would never respond.
     fn candidates(&self) -> Vec<&str> {
-        let supported = self.supported_protocols();
-        let all: Vec<&str> =
-            supported.iter().filter(|(_, times)| **times == self.members.len()).map(|(name, _)| *name).collect();
-        if all.is_empty() { supported.into_keys().filter(|name| self.is_named_by_all(name)).collect() } else { all }
+        let listed = || self.tally.protocols.values();
+        let all: Vec<&str> = listed().filter(|name| self.is_supported(name)).map(String::as_str).collect();
+        if all.is_empty() {
+            listed().map(String::as_str).filter(|name| self.is_named_by_all(name)).collect()
+        } else {
+            all
+        }
     }
 
     fn is_named_by_all(&self, protocol: &str) -> bool {
@@ -265,9 +316,7 @@ impl ClassicGroup {
         if self.is_in(State::Empty) {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
-        let supported = self.supported_protocols();
-        let by_all = |p: &JoinGroupRequestProtocol| supported.get(p.name.as_str()) == Some(&self.members.len());
-        self.protocol_type.as_deref() == Some(protocol_type) && protocols.iter().any(by_all)
+        self.protocol_type.as_deref() == Some(protocol_type) && protocols.iter().any(|it| self.is_supported(&it.name))
     }
 
     /// Returns the protocol (assignor) that the group will use, or `None` if the members have none in common
@@ -327,14 +376,11 @@ impl ClassicGroup {
         self.members.values().map(member).collect()
     }
 
-    pub(super) fn awaiting_join(&self) -> usize {
-        self.members.values().filter(|m| m.is_awaiting_join()).count()
-    }
-
     pub(super) fn take_join(&mut self, member_id: &str) -> Option<Reply> {
-        let member = self.members.get_mut(member_id)?;
-        member.joined_in_vain = false;
-        member.awaiting_join.take()
+        self.edit_member(member_id, |member| {
+            member.joined_in_vain = false;
+            member.awaiting_join.take()
+        })?
     }
 
     pub(super) fn take_sync(&mut self, member_id: &str) -> Option<Reply> {
@@ -385,7 +431,7 @@ impl ClassicGroup {
             if let Some(instance_id) = &member.instance_id {
                 group.static_members.insert(instance_id.clone(), member.id.clone());
             }
-            group.members.insert(member.id.clone(), member);
+            group.put_member(member);
         }
         group.subscribed_topics = group.compute_subscribed_topics().unwrap_or_default();
         group

@@ -6,7 +6,7 @@ use lab_common::{
     sorted::{SortedMap, SortedSet},
 };
 
-use super::{Partitions, keys};
+use super::{Partitions, keys, of_topic};
 use crate::replica::PartitionKey;
 
 pub(super) const UNIFORM: &str = "uniform";
@@ -39,8 +39,8 @@ pub(super) fn assign(assignor: &str, members: &[Subscriber], topics: &Topics) ->
         RANGE => range(members, topics, &mut targets),
         SIMPLE if is_homogeneous => share(members, &(0..members.len()).collect::<Vec<_>>(), &all(), &mut targets),
         SIMPLE => {
-            for (id, partitions) in topics {
-                share(members, &subscribers(members, *id), &keys(*id, partitions).collect(), &mut targets);
+            for ((id, partitions), subscribers) in topics.iter().zip(subscribers(members, topics)) {
+                share(members, &subscribers, &keys(*id, partitions).collect(), &mut targets);
             }
         }
         _ if is_homogeneous => uniform(members, all(), &mut targets),
@@ -49,15 +49,22 @@ pub(super) fn assign(assignor: &str, members: &[Subscriber], topics: &Topics) ->
     targets
 }
 
-fn subscribers(members: &[Subscriber], topic: Uuid) -> Vec<usize> {
-    (0..members.len()).filter(|&at| members[at].topics.contains(&topic)).collect()
+/// Returns, for each of `topics`, the positions of the members that subscribe to it.
+fn subscribers(members: &[Subscriber], topics: &Topics) -> Vec<Vec<usize>> {
+    let ids: Vec<Uuid> = topics.keys().copied().collect();
+    let mut subscribers = vec![Vec::new(); ids.len()];
+    for (at, member) in members.iter().enumerate() {
+        for topic in member.topics.iter().filter_map(|id| ids.binary_search(id).ok()) {
+            subscribers[topic].push(at);
+        }
+    }
+    subscribers
 }
 
 /// Gives each subscriber consecutive partitions of each topic, so that topics with equal partition counts are
 /// co-partitioned (`RangeAssignor`). Static members come first, ordered by instance ID, so that a restart moves nothing.
 fn range(members: &[Subscriber], topics: &Topics, targets: &mut [Partitions]) {
-    for (id, partitions) in topics {
-        let mut subscribers = subscribers(members, *id);
+    for ((id, partitions), mut subscribers) in topics.iter().zip(subscribers(members, topics)) {
         subscribers.sort_by_key(|&at| (members[at].instance_id.is_none(), members[at].instance_id));
         let mut left = keys(*id, partitions);
         for (rank, &at) in subscribers.iter().enumerate() {
@@ -98,29 +105,21 @@ fn uniform_by_topic(members: &[Subscriber], topics: &Topics, targets: &mut [Part
         target.extend(member.previous.iter().filter(|key| member.topics.contains(&key.topic_id) && free.remove(key)));
     }
     // Topics with few subscribers leave the least choice, so they go first.
-    let mut topics: Vec<(Uuid, Vec<usize>)> = topics.keys().map(|&id| (id, subscribers(members, id))).collect();
+    let mut topics: Vec<(Uuid, Vec<usize>)> = topics.keys().copied().zip(subscribers(members, topics)).collect();
     topics.sort_by_key(|(_, subscribers)| subscribers.len());
-    let of_topic = |topic_id| PartitionKey { topic_id, partition: 0 }..=PartitionKey { topic_id, partition: i32::MAX };
-    let lightest = |targets: &[Partitions], among: &[usize]| among.iter().copied().min_by_key(|&at| targets[at].len());
     for (id, subscribers) in &topics {
+        let mut loads = loads(subscribers, targets);
         for key in free.range(of_topic(*id)) {
-            lightest(targets, subscribers).into_iter().for_each(|at| _ = targets[at].insert(*key));
+            let Some((load, at)) = loads.pop_first() else { break };
+            targets[at].insert(*key);
+            loads.insert((load + 1, at));
         }
     }
+
     for _ in 0..BALANCING_ROUNDS {
         let mut has_moved = false;
         for (id, subscribers) in &topics {
-            while let Some(to) = lightest(targets, subscribers) {
-                let held =
-                    subscribers.iter().filter_map(|&at| Some((at, *targets[at].range(of_topic(*id)).next_back()?)));
-                let heaviest = held.max_by_key(|&(at, _)| targets[at].len());
-                let Some((from, key)) = heaviest.filter(|&(at, _)| targets[at].len() > targets[to].len() + 1) else {
-                    break;
-                };
-                targets[from].remove(&key);
-                targets[to].insert(key);
-                has_moved = true;
-            }
+            has_moved |= balance(*id, subscribers, targets);
         }
         if !has_moved {
             break;
@@ -128,10 +127,35 @@ fn uniform_by_topic(members: &[Subscriber], topics: &Topics, targets: &mut [Part
     }
 }
 
+/// Returns the number of partitions and the position of each of the members `among`, from the least loaded one.
+fn loads(among: &[usize], targets: &[Partitions]) -> SortedSet<(usize, usize)> {
+    among.iter().map(|&at| (targets[at].len(), at)).collect()
+}
+
+/// Moves partitions of `topic` from the most loaded of its `subscribers` to the least loaded. Returns whether any moved.
+fn balance(topic: Uuid, subscribers: &[usize], targets: &mut [Partitions]) -> bool {
+    let mut loads = loads(subscribers, targets);
+    let mut has_moved = false;
+    while let (Some(&(least, to)), Some(&(most, from))) = (loads.first(), loads.last())
+        && most > least + 1
+    {
+        loads.pop_last();
+        // A member with nothing to give drops out. No remaining member has more, so it would not receive anything.
+        let Some(&key) = targets[from].range(of_topic(topic)).next_back() else { continue };
+        targets[from].remove(&key);
+        targets[to].insert(key);
+        loads.pop_first();
+        loads.extend([(least + 1, to), (most - 1, from)]);
+        has_moved = true;
+    }
+    has_moved
+}
+
 /// Assigns `partitions` to the members at the positions `among` (`SimpleAssignor`). Every member gets a partition, so
 /// partitions are shared as soon as there are more members than partitions.
 fn share(members: &[Subscriber], among: &[usize], partitions: &Partitions, targets: &mut [Partitions]) {
-    if among.is_empty() || partitions.is_empty() {
+    let (Some(&first), Some(&last)) = (partitions.first(), partitions.last()) else { return };
+    if among.is_empty() {
         return;
     }
     let sharing = among.len().div_ceil(partitions.len());
@@ -139,7 +163,7 @@ fn share(members: &[Subscriber], among: &[usize], partitions: &Partitions, targe
     let up_to = |rank: usize| (sharing * partitions.len() * rank).div_ceil(among.len());
     let mut missing: Vec<usize> = (0..among.len()).map(|rank| up_to(rank + 1) - up_to(rank)).collect();
     for (&at, missing) in among.iter().zip(&mut missing) {
-        for key in members[at].previous {
+        for key in members[at].previous.range(first..=last) {
             if let Some(places) = places.get_mut(key).filter(|places| **places > 0 && *missing > 0) {
                 *places -= 1;
                 *missing -= 1;
@@ -147,9 +171,19 @@ fn share(members: &[Subscriber], among: &[usize], partitions: &Partitions, targe
             }
         }
     }
-    for (key, places) in places {
-        let wanting = among.iter().zip(&mut missing).filter(|(at, missing)| **missing > 0 && targets[**at].insert(key));
-        wanting.take(places).for_each(|(_, missing)| *missing -= 1);
+
+    // The members that lack partitions, with the first on top.
+    let mut lacking: Vec<(usize, usize)> = among.iter().copied().zip(missing).rev().filter(|it| it.1 > 0).collect();
+    let mut visited = Vec::new();
+    for (key, mut places) in places {
+        while places > 0
+            && let Some((at, missing)) = lacking.pop()
+        {
+            let added = usize::from(targets[at].insert(key));
+            places -= added;
+            visited.push((at, missing - added));
+        }
+        lacking.extend(visited.drain(..).rev().filter(|it| it.1 > 0));
     }
 }
 

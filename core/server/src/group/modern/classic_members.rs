@@ -27,16 +27,16 @@ use crate::group::{
 };
 
 impl ModernGroup {
-    pub(in crate::group) fn classic_join(&self, env: &mut Env, caller: Caller, request: &JoinGroupRequest) {
+    pub(in crate::group) fn classic_join(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest) {
         let is_new = request.member_id == UNKNOWN_MEMBER_ID;
         let id = if is_new { Uuid::random(env.rng).to_string() } else { request.member_id.clone() };
         let mut draft = Draft::of(self);
         let is_disabled = env.config.group_consumer_migration_policy.eq_ignore_ascii_case("disabled");
-        let result = if !self.is_consumer() || is_disabled {
+        let result = if !draft.group.is_consumer() || is_disabled {
             Err(ErrorCode::InconsistentGroupProtocol)
         } else if let Err(error) = draft.check_consumer_size(env, &id, request.group_instance_id.as_deref()) {
             Err(error.code)
-        } else if !self.supports(request) {
+        } else if !draft.group.supports(request) {
             Err(ErrorCode::InconsistentGroupProtocol)
         } else if is_new && request.group_instance_id.is_none() && caller.reply.version >= KNOWN_MEMBER_ID_SINCE {
             return env.respond(caller.reply, join_error(&id, ErrorCode::MemberIdRequired));
@@ -51,8 +51,7 @@ impl ModernGroup {
 
     /// Whether the joining member has an assignor in common with all classic members, which a downgrade needs.
     fn supports(&self, request: &JoinGroupRequest) -> bool {
-        let classic = || self.members.values().filter_map(|member| member.subscription.classic.as_ref());
-        let is_common = |name: &str| classic().all(|member| member.protocols.iter().any(|(theirs, _)| theirs == name));
+        let is_common = |name| self.index.classic_protocols.of(name) == self.index.classic_members;
         request.protocol_type == CONSUMER && request.protocols.iter().any(|protocol| is_common(&protocol.name))
     }
 
@@ -99,7 +98,7 @@ impl ModernGroup {
     }
 
     /// Handles LeaveGroup, with which an administrator can also remove members of the consumer protocol.
-    pub(in crate::group) fn classic_leave(&self, env: &mut Env, reply: Reply, members: Vec<MemberIdentity>) {
+    pub(in crate::group) fn classic_leave(&mut self, env: &mut Env, reply: Reply, members: Vec<MemberIdentity>) {
         let mut leaving = SortedSet::new();
         let results = members.into_iter().map(|member| {
             let instance_id = member.group_instance_id.as_deref();

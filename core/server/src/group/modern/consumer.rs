@@ -28,7 +28,7 @@ impl Shard {
             1.. if !self.has_group(id) => {
                 return Err(GroupError::new(ErrorCode::GroupIdNotFound, format!("Consumer group {id} not found.")));
             }
-            _ => Draft::of(self.modern_group(id, GroupType::Consumer)?),
+            _ => self.draft(id, GroupType::Consumer)?,
         };
         let response = if is_leaving {
             let member_id = request.member_id.clone();
@@ -39,10 +39,10 @@ impl Shard {
             draft.heartbeat(env, caller, request)?
         };
         let has_matched = !is_leaving && draft.resolve_regexes(env, &caller.reply);
-        let records = draft.records;
-        if let Some(group) = self.modern.get_mut(id).filter(|_| !is_leaving && records.is_empty()) {
-            group.transient.verified_at = Some(env.image.offset());
-            if has_matched {
+        let records = draft.into_records();
+        if let Some(group) = self.modern.get_mut(id).filter(|_| !is_leaving) {
+            group.mark_verified(env, &records);
+            if has_matched && records.is_empty() {
                 group.transient.regexes_matched = (env.ctx.now.wall_ms, env.image.topic_count());
             }
         }
@@ -51,12 +51,12 @@ impl Shard {
     }
 
     /// Returns the consumer group `id`, creating it or converting a classic group if necessary.
-    fn consumer_group_to_join(&self, env: &mut Env, id: &str) -> Result<Draft<'_>, GroupError> {
+    fn consumer_group_to_join(&mut self, env: &mut Env, id: &str) -> Result<Draft<'_>, GroupError> {
         let new = || ModernGroup::new(id, GroupType::Consumer);
         match self.groups.get(id) {
             Some(classic) if classic.is_in(State::Empty) => Ok(Draft::creating(new(), vec![group_tombstone(id)])),
             Some(classic) => Draft::upgrade(env, classic),
-            None if self.modern.contains_key(id) => self.modern_group(id, GroupType::Consumer).map(Draft::of),
+            None if self.modern.contains_key(id) => self.draft(id, GroupType::Consumer),
             None => Ok(Draft::creating(new(), Vec::new())),
         }
     }

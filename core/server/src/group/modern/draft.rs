@@ -1,9 +1,7 @@
 //! One operation on a group: the records that it writes, and the group as they would leave it. Also holds the steps
 //! that advance the group epoch, the assignment epoch and the member epochs.
 
-use std::borrow::Cow;
-
-use lab_common::sorted::{SortedMap, SortedSet};
+use lab_common::sorted::SortedSet;
 use lab_protocol::config::table::{self, Scope};
 use lab_protocol::release::Release;
 use lab_runtime::trace::{EventKind, GroupEvent};
@@ -13,6 +11,7 @@ use super::{
     assignor::{self, Subscriber},
     by_topic, named, partitions,
     record::ModernRecord,
+    tentative::Tentative,
 };
 use crate::{
     group::{Env, record::GroupRecord, timer::GroupTimerKind},
@@ -20,23 +19,27 @@ use crate::{
 };
 
 pub(super) struct Draft<'g> {
-    /// The group, which is copied on the first write. Most heartbeats write nothing.
-    pub group: Cow<'g, ModernGroup>,
+    pub group: Tentative<'g>,
     pub records: Vec<GroupRecord>,
 }
 
 impl<'g> Draft<'g> {
-    pub fn of(group: &'g ModernGroup) -> Self {
-        Self { group: Cow::Borrowed(group), records: Vec::new() }
+    pub fn of(group: &'g mut ModernGroup) -> Self {
+        Self { group: Tentative::of(group), records: Vec::new() }
     }
 
     /// Starts a new group, after the `records` that delete its predecessor.
     pub fn creating(group: ModernGroup, records: Vec<GroupRecord>) -> Self {
-        Self { group: Cow::Owned(group), records }
+        Self { group: Tentative::New(Box::new(group)), records }
+    }
+
+    /// Restores the group, and returns the records that will change it.
+    pub fn into_records(self) -> Vec<GroupRecord> {
+        self.records
     }
 
     pub fn write(&mut self, change: Change) {
-        self.group.to_mut().apply(&change);
+        self.group.apply(&change);
         self.records.push(self.group.record(change));
     }
 
@@ -235,7 +238,14 @@ impl ModernGroup {
         self.assigned_at_ms != 0 && interval_ms != 0 && now_ms < self.assigned_at_ms.saturating_add(interval_ms)
     }
 
-    /// Whether neither the group nor the metadata has changed since a heartbeat last found nothing to do.
+    /// Notes that a heartbeat has checked the group's topics, unless its `records` call for another check.
+    pub(super) fn mark_verified(&mut self, env: &Env, records: &[GroupRecord]) {
+        if records.iter().all(|record| matches!(record, GroupRecord::Modern(it) if !it.change.needs_verification())) {
+            self.transient.verified_at = Some(env.image.offset());
+        }
+    }
+
+    /// Whether neither the group nor the metadata has changed since a heartbeat last checked the group's topics.
     pub(super) fn is_verified(&self, env: &Env) -> bool {
         self.transient.verified_at == Some(env.image.offset())
     }
@@ -247,12 +257,8 @@ impl ModernGroup {
         } else if self.is_streams() {
             return super::streams::STICKY.to_owned();
         }
-        let mut votes: SortedMap<&str, usize> = SortedMap::new();
-        self.members
-            .values()
-            .filter_map(|m| m.subscription.assignor.as_deref())
-            .for_each(|name| *votes.entry(name).or_default() += 1);
-        let preferred = votes.into_iter().max_by_key(|&(_, votes)| votes).map(|(name, _)| name);
+        let votes = &self.index.assignors;
+        let preferred = votes.values().max_by_key(|name| votes.of(name)).map(String::as_str);
         preferred.or_else(|| super::requests::assignors(config).next()).unwrap_or(assignor::UNIFORM).to_owned()
     }
 

@@ -116,7 +116,7 @@ impl ModernGroup {
     pub(super) fn can_downgrade(&self, env: &Env) -> bool {
         let sizes = 1..=usize::try_from(env.config.group_max_size).unwrap_or(0);
         sizes.contains(&self.members.len())
-            && self.members.values().all(|member| member.is_classic())
+            && self.index.classic_members == self.members.len()
             && permits(env, "downgrade")
     }
 }

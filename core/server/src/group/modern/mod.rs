@@ -11,6 +11,7 @@
 //! write leaves the group as it was.
 
 // A group's state, and the records that change it.
+mod index;
 pub(super) mod record;
 mod unit;
 
@@ -19,6 +20,7 @@ mod assignor;
 mod draft;
 mod members;
 mod shard;
+mod tentative;
 
 // Consumer groups.
 mod consumer;
@@ -41,22 +43,27 @@ mod streams;
 mod describe;
 mod requests;
 
+#[cfg(test)]
+mod tests;
+
 use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
 use lab_common::{
     id::Uuid,
     sorted::{SortedMap, SortedSet},
+    work,
 };
 use lab_protocol::wire::{error::ErrorCode, group_records::GroupMetadataValue, streams_group_heartbeat::Topology};
 use lab_runtime::view::{GroupState, GroupType};
 
 pub(crate) use self::unit::by_topic;
 use self::{
+    index::Index,
     streams::{EpochInputs, StreamsMember, StreamsState, StreamsTransient},
-    unit::{Owned, Role, Unit, Units, keys, named, partitions, units},
+    unit::{Owned, Role, Unit, Units, keys, named, of_topic, partitions, units},
 };
-use crate::{metadata::image::MetadataImage, replica::PartitionKey};
+use crate::{group::counts::Update, metadata::image::MetadataImage, replica::PartitionKey};
 
 pub(crate) type Partitions = SortedSet<PartitionKey>;
 
@@ -74,6 +81,7 @@ pub(crate) struct ModernGroup {
     assigned_at_ms: i64,
     members: SortedMap<String, Box<Member>>,
     targets: SortedMap<String, Units>,
+    index: Index,
     kind: Kind,
     transient: Transient,
 }
@@ -92,12 +100,15 @@ type Regexes = SortedMap<String, ResolvedRegex>;
 /// The state of a group that is not stored.
 #[derive(Clone, Debug, Default)]
 struct Transient {
-    /// The metadata offset at which a heartbeat last found nothing to change.
+    /// The metadata offset at which a heartbeat last found the group epoch and the share state up to date.
     verified_at: Option<i64>,
     /// When the regular expressions were last matched, in Unix milliseconds, and the number of topics then.
     regexes_matched: (i64, usize),
     /// When the share coordinator was last asked to initialize partitions, in Unix milliseconds.
     initializing_since_ms: Option<i64>,
+    /// For each topic of a share group, the first partition that is not initialized, and the first that is not
+    /// initializing either.
+    first_uninitialized: SortedMap<Uuid, [i32; 2]>,
     /// When a timer last wrote records for this group, in milliseconds of monotonic time.
     timer_wrote_at_ms: Option<u64>,
     streams: StreamsTransient,
@@ -258,6 +269,13 @@ impl CurrentAssignment {
     }
 }
 
+impl Change {
+    /// Whether the group's topics must be checked again. A member's step toward its target does not affect them.
+    fn needs_verification(&self) -> bool {
+        !matches!(self, Self::Current(..))
+    }
+}
+
 impl Member {
     fn is_classic(&self) -> bool {
         self.subscription.classic.is_some()
@@ -280,12 +298,14 @@ impl ModernGroup {
             assigned_at_ms: 0,
             members: SortedMap::new(),
             targets: SortedMap::new(),
+            index: Index::default(),
             kind,
             transient: Transient::default(),
         }
     }
 
     pub(super) fn summary(&self) -> String {
+        work::debug_check(|| assert_eq!(self.index, Index::of(self), "the index of group {}", self.id));
         format!("{:?}", Self { transient: Transient::default(), ..self.clone() })
     }
 
@@ -347,8 +367,7 @@ impl ModernGroup {
     }
 
     fn is_reconciled(&self) -> bool {
-        self.epoch <= self.assignment_epoch
-            && self.members.values().all(|m| m.current.is_reconciled_to(self.assignment_epoch))
+        self.epoch <= self.assignment_epoch && self.index.stable_epochs.of(&self.assignment_epoch) == self.members.len()
     }
 
     fn member(&self, id: &str) -> Result<&Member, GroupError> {
@@ -361,8 +380,7 @@ impl ModernGroup {
 
     /// Returns the ID and state of the member with `instance_id`.
     fn static_member(&self, instance_id: &str) -> Option<(&str, &Member)> {
-        let found = self.members.iter().find(|(_, m)| m.subscription.instance_id.as_deref() == Some(instance_id));
-        found.map(|(id, member)| (id.as_str(), &**member))
+        self.index.member_id(instance_id).map(|id| (id, &*self.members[id]))
     }
 
     /// Returns the member, checking that `id` is the current member ID of `instance_id` if it is static (KIP-345).
@@ -389,7 +407,7 @@ impl ModernGroup {
 
     /// Whether a member other than `except` still owns `unit`.
     fn is_owned(&self, unit: &Unit, except: &str) -> bool {
-        self.members.iter().any(|(id, member)| id != except && member.current.owns(unit))
+        self.index.owners(unit).any(|id| id != except)
     }
 
     /// Returns the topics that a member subscribes to, by name or by regular expression. A topic may appear twice.
@@ -404,7 +422,8 @@ impl ModernGroup {
 
     pub(super) fn subscribed_topics(&self) -> SortedSet<&str> {
         let mut topics: SortedSet<&str> = self.input_topics().filter(|_| !self.is_empty()).collect();
-        self.members.values().for_each(|member| topics.extend(self.topics_of(&member.subscription)));
+        let regexes = self.index.regexes.values().filter_map(|regex| self.regexes().get(regex));
+        topics.extend(self.index.topics.values().chain(regexes.flat_map(|regex| &regex.topics)).map(String::as_str));
         topics
     }
 
@@ -416,32 +435,38 @@ impl ModernGroup {
                 None => map.remove(key),
             };
         }
-        self.transient.verified_at = None;
+        if change.needs_verification() {
+            self.transient.verified_at = None;
+        }
         match change {
             Change::Epoch(Some(epoch)) => (self.epoch, self.metadata_hash) = *epoch,
             Change::Member(id, Some(subscription)) => {
-                self.members.entry(id.clone()).or_default().subscription.clone_from(subscription);
+                let old = std::mem::replace(&mut self.member_or_new(id).subscription, subscription.clone());
+                self.index.update_subscription(id, &old, Update::Remove);
+                self.index.update_subscription(id, subscription, Update::Add);
             }
             Change::Member(id, None) => {
-                self.members.remove(id);
-                self.transient.streams.member_removed(id, self.members.is_empty());
+                if let Some(old) = self.members.remove(id) {
+                    self.index.update_subscription(id, &old.subscription, Update::Remove);
+                    self.index.replace_assignment(id, Some(&old.current), None);
+                }
             }
             Change::TargetEpoch(epoch) => (self.assignment_epoch, self.assigned_at_ms) = epoch.unwrap_or((-1, 0)),
             Change::Target(id, target) => set(&mut self.targets, id, target.as_ref()),
-            Change::Current(id, Some(current)) => {
-                self.members.entry(id.clone()).or_default().current.clone_from(current)
-            }
-            Change::Current(id, None) => {
-                if let Some(member) = self.members.get_mut(id) {
-                    member.current = CurrentAssignment::default();
-                }
+            Change::Current(id, None) if !self.members.contains_key(id) => {}
+            Change::Current(id, current) => {
+                let old = std::mem::replace(&mut self.member_or_new(id).current, current.clone().unwrap_or_default());
+                self.index.replace_assignment(id, Some(&old), Some(&self.members[id].current));
             }
             Change::Regex(regex, resolved) => {
                 if let Kind::Consumer(regexes) = &mut self.kind {
                     set(regexes, regex, resolved.as_ref());
                 }
             }
-            Change::ShareTopics(topics) => self.kind = Kind::Share(topics.clone().unwrap_or_default()),
+            Change::ShareTopics(topics) => {
+                self.kind = Kind::Share(topics.clone().unwrap_or_default());
+                self.transient.first_uninitialized = self.share_state().first_uninitialized();
+            }
             Change::StreamsEpoch(epoch, metadata_hash, inputs) => {
                 self.epoch = *epoch;
                 self.metadata_hash = *metadata_hash;
@@ -456,5 +481,12 @@ impl ModernGroup {
             }
             Change::Epoch(None) | Change::PartitionMetadata | Change::Downgrade(_) => {}
         }
+    }
+
+    fn member_or_new(&mut self, id: &str) -> &mut Member {
+        if !self.members.contains_key(id) {
+            self.index.replace_assignment(id, None, Some(&CurrentAssignment::default()));
+        }
+        self.members.entry(id.to_owned()).or_default()
     }
 }

@@ -5,7 +5,7 @@ use lab_common::{pattern::Pattern, sorted::SortedSet};
 use lab_protocol::{authorize::Resource, wire::error::ErrorCode};
 use lab_runtime::reply::Reply;
 
-use super::{Change, GroupError, ModernGroup, ResolvedRegex, draft::Draft};
+use super::{Change, GroupError, ResolvedRegex, draft::Draft};
 use crate::{authorizer::Authorizer, group::Env};
 
 /// The minimum time between two updates of a group's matched topics (`REGEX_BATCH_REFRESH_MIN_INTERVAL_MS`).
@@ -29,9 +29,8 @@ impl Draft<'_> {
     }
 
     pub(super) fn remove_unused_regexes(&mut self) {
-        let used = self.group.used_regexes();
-        let unused: Vec<String> =
-            self.group.regexes().keys().filter(|regex| !used.contains(regex.as_str())).cloned().collect();
+        let used = &self.group.index.regexes;
+        let unused: Vec<String> = self.group.regexes().keys().filter(|regex| used.of(regex) == 0).cloned().collect();
         unused.into_iter().for_each(|regex| self.write(Change::Regex(regex, None)));
     }
 
@@ -44,10 +43,10 @@ impl Draft<'_> {
         if group.regexes().values().any(|regex| is_recent(regex.resolved_at_ms)) {
             return false;
         }
-        let used = group.used_regexes();
+        let used = group.index.regexes.values();
         let (matched_at_ms, topic_count) = group.transient.regexes_matched;
         let is_current = is_recent(matched_at_ms) && topic_count == env.image.topic_count();
-        if used.is_empty() || (is_current && used.len() == group.regexes().len()) {
+        if used.len() == 0 || (is_current && used.len() == group.regexes().len()) {
             return false;
         }
         let authorizer = Authorizer::new(env.config);
@@ -71,15 +70,5 @@ impl Draft<'_> {
             self.update_epoch(env, Some("a regular expression matches different topics"));
         }
         true
-    }
-}
-
-impl ModernGroup {
-    fn used_regexes(&self) -> SortedSet<&str> {
-        self.members
-            .values()
-            .map(|member| member.subscription.regex.as_str())
-            .filter(|regex| !regex.is_empty())
-            .collect()
     }
 }

@@ -28,6 +28,12 @@ impl Shard {
         Err(GroupError::new(ErrorCode::GroupIdNotFound, message))
     }
 
+    /// Starts an operation on the group `id`. Fails like [`Self::modern_group`].
+    pub(super) fn draft(&mut self, id: &str, group_type: GroupType) -> Result<Draft<'_>, GroupError> {
+        self.modern_group(id, group_type)?;
+        Ok(Draft::of(self.modern.get_mut(id).expect("the group was just found")))
+    }
+
     pub(in crate::group) fn replay_modern(&mut self, record: &ModernRecord, now_ms: i64) {
         let ModernRecord { group: id, group_type, change, .. } = record;
         let group = self.modern.get_mut(id).filter(|group| group.group_type() == *group_type);
@@ -37,6 +43,10 @@ impl Shard {
                 if !self.offsets.partitions_of(id).is_empty() {
                     self.ensure_group(id, now_ms);
                 }
+            }
+            (Some(group), Change::Member(member_id, None)) => {
+                group.apply(change);
+                group.transient.streams.member_removed(member_id, group.members.is_empty());
             }
             (Some(group), _) => group.apply(change),
             (None, _) if change.is_tombstone() => {}
@@ -65,11 +75,11 @@ impl Shard {
         }
     }
 
-    fn resume_as_classic(&mut self, env: &mut Env, id: &str, Downgrade { value, mut protocols }: Downgrade) {
-        env.cancel_timers(|timer| timer.group == id);
+    fn resume_as_classic(&mut self, env: &mut Env, id: &str, Downgrade { value, protocols }: Downgrade) {
+        env.cancel_group_timers(id, |_| true);
         let mut group = ClassicGroup::from_record(id, &value);
-        for member in group.members.values_mut() {
-            member.protocols = protocols.remove(&member.id).unwrap_or_default();
+        for (member_id, protocols) in protocols {
+            group.edit_member(&member_id, |member| member.protocols = protocols);
         }
         group.members.keys().for_each(|member| group.refresh_session(env, member));
         group.finish_downgrade(env);
@@ -144,10 +154,14 @@ impl ModernGroup {
         if !self.timer_may_write(env) {
             return env.set_timer(timer, 1);
         }
+        let transient = std::mem::take(&mut self.transient.streams);
         let mut draft = Draft::of(self);
-        draft.assign_tasks(env, &self.transient.streams);
-        if !draft.records.is_empty() {
-            env.append(draft.records, Continuation::Nothing);
+        draft.assign_tasks(env, &transient);
+        let records = draft.into_records();
+        self.transient.streams = transient;
+
+        if !records.is_empty() {
+            env.append(records, Continuation::Nothing);
         }
     }
 

@@ -3,7 +3,10 @@
 //!
 //! Members may share a partition, so nothing is revoked: each takes its target at once.
 
-use lab_common::sorted::SortedSet;
+use lab_common::{
+    id::Uuid,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::release::Release;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -12,10 +15,10 @@ use lab_protocol::wire::{
 use lab_runtime::view::GroupType;
 
 use super::{
-    CurrentAssignment, GroupError, Member, ModernGroup, Partitions, Subscription,
+    CurrentAssignment, GroupError, Member, ModernGroup, Partitions, ShareTopics, Subscription,
     consumer::assignment,
     draft::Draft,
-    keys, partitions,
+    keys, of_topic, partitions,
     share_offsets::{StateCall, StateThen},
 };
 use crate::{
@@ -41,7 +44,7 @@ impl Shard {
             1.. if !self.has_group(id) => {
                 return Err(GroupError::new(ErrorCode::GroupIdNotFound, format!("Share group {id} not found.")));
             }
-            _ => Draft::of(self.modern_group(id, GroupType::Share)?),
+            _ => self.draft(id, GroupType::Share)?,
         };
         let result =
             |response: ShareGroupHeartbeatResponse| Continuation::Answer(caller.reply.clone(), response.into());
@@ -61,9 +64,9 @@ impl Shard {
         }
         let response = draft.share_heartbeat(env, caller, request)?;
         let call = draft.initialize_subscribed(env);
-        let records = draft.records;
-        if let Some(group) = self.modern.get_mut(id).filter(|_| records.is_empty()) {
-            group.transient.verified_at = Some(env.image.offset());
+        let records = draft.into_records();
+        if let Some(group) = self.modern.get_mut(id) {
+            group.mark_verified(env, &records);
         }
         let then = result(response);
         env.append(
@@ -76,9 +79,9 @@ impl Shard {
         Ok(())
     }
 
-    pub(super) fn share_group_or_new(&self, id: &str) -> Result<Draft<'_>, GroupError> {
+    pub(super) fn share_group_or_new(&mut self, id: &str) -> Result<Draft<'_>, GroupError> {
         if self.has_group(id) {
-            self.modern_group(id, GroupType::Share).map(Draft::of)
+            self.draft(id, GroupType::Share)
         } else {
             Ok(Draft::creating(ModernGroup::new(id, GroupType::Share), Vec::new()))
         }
@@ -144,9 +147,11 @@ impl Draft<'_> {
         let is_pending =
             group.transient.initializing_since_ms.is_some_and(|ms| env.ctx.now.wall_ms < ms + INITIALIZE_RETRY_MS);
         let topics = group.subscribed_topics().into_iter().filter_map(|name| env.image.topic(name));
-        let all = topics
-            .flat_map(|topic| topic.partitions.keys().map(|&partition| PartitionKey { topic_id: topic.id, partition }));
-        let new: Partitions = all
+        let candidates = topics.flat_map(|topic| {
+            let first = group.transient.first_uninitialized.get(&topic.id).map_or(0, |it| it[usize::from(is_pending)]);
+            topic.partitions.range(first..).map(|(&partition, _)| PartitionKey { topic_id: topic.id, partition })
+        });
+        let new: Partitions = candidates
             .filter(|key| !(state.initialized.contains(key) || is_pending && state.initializing.contains(key)))
             .collect();
         if new.is_empty() {
@@ -155,7 +160,7 @@ impl Draft<'_> {
         let operation = |key: &PartitionKey| {
             // A partition that is added to a topic is read from its start. In a topic that is new to the group, the
             // leader chooses the start offset, from `share.auto.offset.reset`.
-            let is_added = state.initialized.iter().any(|known| known.topic_id == key.topic_id);
+            let is_added = state.initialized.range(of_topic(key.topic_id)).next().is_some();
             let start_offset = if is_added && env.config.release >= Release::Kafka4_4 { 0 } else { -1 };
             (*key, StateOperation::Initialize { state_epoch: group.epoch, start_offset })
         };
@@ -173,6 +178,22 @@ impl ModernGroup {
         }
         let assigned: Partitions = partitions(self.targets.values().flatten()).copied().collect();
         self.assignable(env).iter().any(|(id, partitions)| keys(*id, partitions).any(|key| !assigned.contains(&key)))
+    }
+}
+
+impl ShareTopics {
+    /// Returns, for each topic, the first partition that is not initialized and the first that is not initializing either.
+    pub(super) fn first_uninitialized(&self) -> SortedMap<Uuid, [i32; 2]> {
+        let mut topics = SortedMap::new();
+        for &topic_id in self.names.keys() {
+            let first = |counts_initializing: bool| {
+                let is_known =
+                    |key| self.initialized.contains(&key) || counts_initializing && self.initializing.contains(&key);
+                (0..i32::MAX).find(|&partition| !is_known(PartitionKey { topic_id, partition })).unwrap_or(0)
+            };
+            topics.insert(topic_id, [first(false), first(true)]);
+        }
+        topics
     }
 }
 

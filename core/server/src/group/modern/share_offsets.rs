@@ -13,7 +13,7 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{reply::Reply, view::GroupType};
 
-use super::{Change, GroupError, Partitions, ShareTopics, draft::Draft};
+use super::{Change, GroupError, Partitions, ShareTopics, draft::Draft, of_topic};
 use crate::{
     group::{Continuation, Effect, Env, Part, Shard},
     replica::PartitionKey,
@@ -62,7 +62,7 @@ impl StateThen {
 impl Shard {
     /// Sets the start offsets of the partitions that have no error in `response`, which mirrors `request`.
     pub(super) fn alter_share_offsets(
-        &self,
+        &mut self,
         env: &mut Env,
         reply: &Reply,
         request: &AlterShareGroupOffsetsRequest,
@@ -94,21 +94,21 @@ impl Shard {
 
     /// Deletes the state for the topics that have no error in `response`.
     pub(super) fn delete_share_offsets(
-        &self,
+        &mut self,
         env: &mut Env,
         reply: &Reply,
         group_id: &str,
         mut response: DeleteShareGroupOffsetsResponse,
     ) -> Result<(), GroupError> {
-        let group = self.modern_group(group_id, GroupType::Share)?;
-        if !group.is_empty() {
+        let draft = self.draft(group_id, GroupType::Share)?;
+        if !draft.group.is_empty() {
             return Err(GroupError::new(ErrorCode::NonEmptyGroup, ErrorCode::NonEmptyGroup.message()));
         }
-        let state = group.share_state();
+        let state = draft.group.share_state();
         let mut topics = Vec::new();
         for topic in response.responses.iter_mut().filter(|topic| topic.error_code == 0) {
             if state.deleting.contains(&topic.topic_id)
-                || state.initialized.iter().any(|key| key.topic_id == topic.topic_id)
+                || state.initialized.range(of_topic(topic.topic_id)).next().is_some()
             {
                 topics.push(topic.topic_id);
             } else {
@@ -117,13 +117,13 @@ impl Shard {
                 topic.error_message = Some("There is no offset information to delete.".into());
             }
         }
-        Draft::of(group).delete_state(env, &topics, StateThen::OffsetsDeleted(reply.clone(), response));
+        draft.delete_state(env, &topics, StateThen::OffsetsDeleted(reply.clone(), response));
         Ok(())
     }
 
     /// Starts to delete `group_id` if it is an empty share group, and returns whether it is one.
-    pub(in crate::group) fn delete_share_group(&self, env: &mut Env, group_id: &str, gather: u64) -> bool {
-        let Some(group) = self.modern.get(group_id).filter(|group| group.is_share() && group.is_empty()) else {
+    pub(in crate::group) fn delete_share_group(&mut self, env: &mut Env, group_id: &str, gather: u64) -> bool {
+        let Some(group) = self.modern.get_mut(group_id).filter(|group| group.is_share() && group.is_empty()) else {
             return false;
         };
         let topics: Vec<Uuid> = group.share_state().names.keys().copied().collect();
@@ -141,21 +141,20 @@ impl Shard {
 
     /// Records the `results` of a call to the share coordinator, and responds to the waiting client.
     pub(super) fn state_call_done(
-        &self,
+        &mut self,
         env: &mut Env,
         group_id: &str,
         mut then: StateThen,
         results: &[(PartitionKey, StateResult)],
     ) {
-        let Ok(group) = self.modern_group(group_id, GroupType::Share) else {
+        let Ok(mut draft) = self.draft(group_id, GroupType::Share) else {
             return env.append(Vec::new(), then.respond(group_id).with_error(ErrorCode::GroupIdNotFound));
         };
         let error_in = |topic: Uuid| {
             results.iter().find_map(|(key, result)| result.as_ref().err().filter(|_| key.topic_id == topic))
         };
         let first_error = results.iter().find_map(|(_, result)| Some(result.as_ref().err()?.code));
-        let mut draft = Draft::of(group);
-        let mut state = group.share_state().clone();
+        let mut state = draft.group.share_state().clone();
         let mut error = None;
         match &mut then {
             StateThen::Initialized(_) => {
@@ -179,9 +178,9 @@ impl Shard {
                 }
             }
             StateThen::GroupDeleted { .. } => {
-                error = first_error.or((!group.is_empty()).then_some(ErrorCode::NonEmptyGroup));
+                error = first_error.or((!draft.group.is_empty()).then_some(ErrorCode::NonEmptyGroup));
                 if error.is_none() {
-                    draft.records = group.tombstones();
+                    draft.records = draft.group.tombstones();
                 }
             }
         }
@@ -197,11 +196,11 @@ impl Shard {
     }
 
     /// Forgets deleted topics. Each share coordinator deletes their state by itself.
-    pub(in crate::group) fn share_topics_deleted(&self, env: &mut Env, deleted: &[(String, Uuid)]) {
+    pub(in crate::group) fn share_topics_deleted(&mut self, env: &mut Env, deleted: &[(String, Uuid)]) {
         let is_deleted = |id: &Uuid| deleted.iter().any(|(_, gone)| gone == id);
-        for group in self.modern.values().filter(|group| group.share_state().names.keys().any(is_deleted)) {
+        for group in self.modern.values_mut().filter(|group| group.share_state().names.keys().any(is_deleted)) {
             let mut draft = Draft::of(group);
-            let mut state = group.share_state().clone();
+            let mut state = draft.group.share_state().clone();
             state.initializing.retain(|key| !is_deleted(&key.topic_id));
             state.initialized.retain(|key| !is_deleted(&key.topic_id));
             state.deleting.retain(|id| !is_deleted(id));
@@ -248,7 +247,8 @@ impl Draft<'_> {
     fn set_share_state(&mut self, mut state: ShareTopics) {
         let ShareTopics { initializing, initialized, deleting, names } = &mut state;
         names.retain(|id, _| {
-            deleting.contains(id) || initializing.iter().chain(&*initialized).any(|key| key.topic_id == *id)
+            deleting.contains(id)
+                || initializing.range(of_topic(*id)).chain(initialized.range(of_topic(*id))).next().is_some()
         });
         if &state != self.group.share_state() {
             self.write(Change::ShareTopics(Some(state)));

@@ -1,5 +1,7 @@
 //! The units that a coordinator assigns to members, and their conversion to and from lists of partitions.
 
+use std::ops::RangeInclusive;
+
 use lab_common::{
     id::{TopicPartition, Uuid},
     sorted::{SortedMap, SortedSet},
@@ -74,6 +76,11 @@ pub(crate) fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a PartitionKey
 
 pub(super) fn keys(topic_id: Uuid, partitions: &[i32]) -> impl Iterator<Item = PartitionKey> {
     partitions.iter().map(move |&partition| PartitionKey { topic_id, partition })
+}
+
+/// Returns the range that holds all partitions of a topic.
+pub(super) fn of_topic(topic_id: Uuid) -> RangeInclusive<PartitionKey> {
+    PartitionKey { topic_id, partition: i32::MIN }..=PartitionKey { topic_id, partition: i32::MAX }
 }
 
 /// Returns the names of the partitions whose topics still exist, sorted.

@@ -100,6 +100,10 @@ impl ModernGroup {
     /// Returns the input partitions behind each member's endpoint, with those of the member `last` at the end
     /// (`EndpointToPartitionsManager`).
     pub(super) fn endpoints(&self, image: &MetadataImage, last: &str) -> Vec<EndpointToPartitions> {
+        if self.index.endpoints == 0 {
+            return Vec::new();
+        }
+
         let others = self.members.iter().filter(|(id, _)| *id != last).map(|(_, member)| member);
         let endpoints = others.chain(self.members.get(last)).filter_map(|member| {
             let user_endpoint = member.subscription.streams.endpoint.clone()?;

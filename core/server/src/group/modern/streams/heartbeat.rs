@@ -62,12 +62,12 @@ impl Shard {
     }
 
     fn leave_streams_group(
-        &self,
+        &mut self,
         env: &Env,
         request: &Request,
         transient: &mut StreamsTransient,
     ) -> Result<(Vec<GroupRecord>, GroupResponse), GroupError> {
-        let mut draft = Draft::of(self.modern_group(&request.group_id, GroupType::Streams)?);
+        let mut draft = self.draft(&request.group_id, GroupType::Streams)?;
         let member_id = request.member_id.clone();
         let member_epoch = request.member_epoch;
         // A thread that failed may already have been removed, so its request counts even if it is unknown. If the
@@ -81,7 +81,7 @@ impl Shard {
     }
 
     fn stay_in_streams_group(
-        &self,
+        &mut self,
         env: &mut Env,
         caller: &Caller,
         request: &Request,
@@ -89,15 +89,16 @@ impl Shard {
     ) -> Result<(Vec<GroupRecord>, GroupResponse), GroupError> {
         let id = request.group_id.as_str();
         let is_joining = request.member_epoch == 0;
+        let exists = self.has_group(id);
         let new = |records| Draft::creating(ModernGroup::new(id, GroupType::Streams), records);
         let mut draft = match self.groups.get(id) {
             Some(classic) if is_joining && classic.is_in(State::Empty) => new(vec![group_tombstone(id)]),
-            _ if self.has_group(id) => Draft::of(self.modern_group(id, GroupType::Streams)?),
+            _ if exists => self.draft(id, GroupType::Streams)?,
             _ if is_joining => new(Vec::new()),
             _ => return Err(GroupError::new(ErrorCode::GroupIdNotFound, format!("Streams group {id} not found."))),
         };
         let mut response = draft.streams_heartbeat(env, caller, request, transient)?;
-        if self.has_group(id) {
+        if exists {
             response.endpoint_information_epoch = transient.endpoint_epoch;
         }
         let missing = transient.configured.as_ref().map(|it| it.missing.clone()).unwrap_or_default();

@@ -68,7 +68,10 @@ impl ModernGroup {
         let member = &self.members[id];
         let is_active = matches!(unit, Unit::Task(Role::Active, _));
         let changes_role = has_in_any_role(&member.current.assigned, unit);
-        for (other_id, other) in self.members.iter().filter(|(other_id, _)| *other_id != id) {
+        let in_each_role = Role::ALL.map(|role| unit.in_role(role));
+        for other_id in in_each_role.iter().flat_map(|held| self.index.owners(held)).filter(|other_id| *other_id != id)
+        {
+            let other = &self.members[other_id];
             assert!(!(is_active && other.current.owns(unit)), "{id} receives {unit:?}, which {other_id} still owns");
             if !changes_role && other.subscription.streams.process_id == member.subscription.streams.process_id {
                 let is_held = [&other.current.assigned, &other.current.revoking].map(|it| has_in_any_role(it, unit));

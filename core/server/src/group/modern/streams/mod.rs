@@ -59,7 +59,7 @@ pub(super) struct StreamsMember {
     topology_epoch: i32,
     process_id: String,
     /// The address at which the process serves interactive queries.
-    endpoint: Option<Endpoint>,
+    pub endpoint: Option<Endpoint>,
     tags: BTreeMap<String, String>,
 }
 

@@ -9,7 +9,7 @@ use lab_runtime::view::TaskId;
 
 use crate::group::{
     Env,
-    modern::{CurrentAssignment, Member, MemberState, ModernGroup, Owned, Role, Unit, Units, draft::Draft},
+    modern::{CurrentAssignment, MemberState, ModernGroup, Owned, Role, Unit, Units, draft::Draft},
 };
 
 impl Draft<'_> {
@@ -76,18 +76,20 @@ impl ModernGroup {
     fn is_unreleased(&self, id: &str, old_process: &str, role: Role, task: &TaskId) -> bool {
         let member = &self.members[id];
         let process = &member.subscription.streams.process_id;
-        let is_in_process = |other_id: &str, other: &Member| {
-            if other_id == id { old_process == process } else { other.subscription.streams.process_id == *process }
+        let is_in_process = |other_id: &str| {
+            if other_id == id {
+                old_process == process
+            } else {
+                self.members[other_id].subscription.streams.process_id == *process
+            }
         };
         Role::ALL.into_iter().any(|held_as| {
             let unit = Unit::Task(held_as, task.clone());
-            let mut holders = self.members.iter().filter(|(_, other)| other.current.owns(&unit));
+            let mut holders = self.index.owners(&unit);
             if role == Role::Active && held_as == Role::Active {
                 return holders.next().is_some() && !bug!(TaskAssignedBeforeRevoked);
             }
-            !member.current.assigned.contains_key(&unit)
-                && holders.any(|(other_id, other)| is_in_process(other_id, other))
-                && !bug!(TaskTwiceInProcess)
+            !member.current.assigned.contains_key(&unit) && holders.any(is_in_process) && !bug!(TaskTwiceInProcess)
         })
     }
 }
