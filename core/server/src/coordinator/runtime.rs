@@ -105,6 +105,10 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.contexts.iter().map(|(&partition, context)| (partition, context))
     }
 
+    pub(crate) fn context(&self, partition: i32) -> Option<&CoordinatorContext<S>> {
+        self.contexts.get(&partition)
+    }
+
     // --- Events from the broker ---
 
     /// Handles this broker becoming the leader of `partition` of the coordinator's internal topic. Starts loading the

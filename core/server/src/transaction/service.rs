@@ -80,8 +80,7 @@ impl TransactionCoordinator {
     /// the epoch so that partition leaders can reject a stale coordinator.
     pub fn epoch(&self, image: &MetadataImage, transactional_id: &str) -> Option<i32> {
         let partition = self.runtime.partition_for(image, transactional_id);
-        let mut contexts = self.contexts().filter(|(_, context)| context.is_active());
-        contexts.find(|(of, _)| *of == partition).map(|(_, context)| context.leader_epoch)
+        self.runtime.context(partition).filter(|context| context.is_active()).map(|context| context.leader_epoch)
     }
 
     /// Returns the start of the transaction in `view`, if it is ongoing, and the periodic check that will abort it

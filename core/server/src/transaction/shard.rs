@@ -4,7 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use lab_common::{bug, id::TopicPartition, sorted::SortedMap};
+use lab_common::{
+    bug,
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{config::NodeConfig, wire::error::ErrorCode};
 use lab_runtime::trace::TransactionEvent;
 
@@ -20,6 +24,8 @@ const RETRY_MS: u64 = 100;
 #[derive(Clone, Debug, Default)]
 pub struct Shard {
     pub(super) entries: SortedMap<String, Entry>,
+    /// The transactional IDs in the state `Ongoing`, which alone can time out.
+    pub(super) ongoing: SortedSet<String>,
 }
 
 /// The coordinator's in-memory state for one transactional ID: its metadata and any state change in progress.
@@ -102,12 +108,22 @@ impl Shard {
             let state = next.state.to_string();
             TransactionEvent::Logged { transactional_id, state, producer_epoch: next.producer.epoch }.into()
         });
+        let is_ongoing = next.state == TransactionState::Ongoing;
         entry.transaction = next;
         entry.pending = None;
         entry.has_failed_epoch_fence &= !is_prepared;
+        self.set_ongoing(&transactional_id, is_ongoing);
         env.emit(Effect::Answer(asker, rejection.map_or(Ok(producer), Err)));
         if is_prepared {
             self.send_markers(env, &transactional_id);
+        }
+    }
+
+    fn set_ongoing(&mut self, transactional_id: &str, is_ongoing: bool) {
+        if is_ongoing {
+            self.ongoing.insert(transactional_id.to_owned());
+        } else {
+            self.ongoing.remove(transactional_id);
         }
     }
 
@@ -146,7 +162,9 @@ impl Shard {
         if !transaction.state.is_prepared() || transaction.producer != producer || transaction.partitions.is_empty() {
             return;
         }
-        transaction.partitions.retain(|partition| !partitions.contains(partition));
+        for partition in partitions {
+            transaction.partitions.remove(partition);
+        }
         if transaction.partitions.is_empty() {
             self.complete(env, id);
         }
@@ -194,6 +212,8 @@ impl CoordinatorShard for Shard {
     }
 
     fn replay(&mut self, _offset: i64, record: TransactionRecord, _now_ms: i64) {
+        let is_ongoing = record.transaction.as_ref().is_some_and(|it| it.state == TransactionState::Ongoing);
+        self.set_ongoing(&record.transactional_id, is_ongoing);
         match record.transaction {
             Some(transaction) => self.entries.insert(record.transactional_id, Entry::new(transaction)),
             None => self.entries.remove(&record.transactional_id),

@@ -292,3 +292,19 @@ fn transactions_do_as_it_is_written() {
         }
     });
 }
+
+#[test]
+fn a_transaction_and_its_timeout_visit_no_idle_transactional_id() {
+    let [small, large] = [10, 100].map(|ids| {
+        let mut world = World::new();
+        for id in 0..ids {
+            world.run(&format!("init A id=idle{id}"));
+        }
+
+        let commands = ["init A", "add A t-0", "commit A", "marked", "add A t-0", "wait 80000"];
+        let work = lab_common::work::measure(|| commands.into_iter().for_each(|command| world.run(command)));
+        assert!(world.printed.contains("PrepareAbort"), "{}", world.printed);
+        work
+    });
+    assert_eq!(large, small);
+}

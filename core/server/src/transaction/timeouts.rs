@@ -1,7 +1,7 @@
 //! Periodic cleanup: aborts timed-out transactions and expires unused transactional IDs (`abortTimedOutTransactions`,
 //! `removeExpiredTransactionalIds`).
 
-use lab_common::bug;
+use lab_common::{bug, work};
 
 use super::{Env, ProducerIds, Requester, Shard, TransactionState, record::TransactionRecord, shard::PendingOperation};
 
@@ -13,15 +13,18 @@ impl Shard {
         if bug!(TimeoutIgnored) {
             return;
         }
+        work::debug_check(|| {
+            let ongoing = self.transactions().filter(|(_, it)| it.state == TransactionState::Ongoing);
+            assert!(ongoing.map(|(id, _)| id).eq(&self.ongoing), "the ongoing transactions are {:?}", self.ongoing);
+        });
+
         let now_ms = env.ctx.now.wall_ms;
         let is_late = |id: &&String| {
             let entry = &self.entries[*id];
             let transaction = &entry.transaction;
-            entry.pending.is_none()
-                && transaction.state == TransactionState::Ongoing
-                && transaction.start_ms + i64::from(transaction.timeout_ms) < now_ms
+            entry.pending.is_none() && transaction.start_ms + i64::from(transaction.timeout_ms) < now_ms
         };
-        let late: Vec<String> = self.entries.keys().filter(is_late).cloned().collect();
+        let late: Vec<String> = self.ongoing.iter().filter(is_late).cloned().collect();
         // If no producer ID is available, the next check retries the abort.
         late.iter().for_each(|id| _ = self.fence(env, id, Requester::Nobody, None, ids));
     }
