@@ -15,7 +15,7 @@ pub(crate) fn describe_acls(access: Access<'_>, request: &DescribeAclsRequest) -
         return DescribeAclsResponse { error_code: error.code(), error_message, ..Default::default() };
     }
     let filter = AclFilter::from(request);
-    let selected: Vec<_> = access.acls().iter().filter(|acl| filter.matches(acl)).collect();
+    let selected: Vec<_> = access.acls().selected(&filter).map(|(_, acl)| acl).collect();
     let patterns = selected
         .chunk_by(|a, b| (a.resource_type, a.pattern_type, &a.name) == (b.resource_type, b.pattern_type, &b.name));
     let resources = patterns.map(|acls| DescribeAclsResource {

@@ -96,7 +96,7 @@ impl Command for DeleteAclsRequest {
             }
             // An ACL that several filters match is reported for each of them.
             let mut matching_acls = Vec::new();
-            for (id, acl) in state.image.acls().with_ids().filter(|(_, acl)| filter.matches(acl)) {
+            for (id, acl) in state.image.acls().selected(&filter) {
                 if removed.len() >= MAX_RECORDS {
                     let why = format!("Cannot remove more than {MAX_RECORDS} acls in a single delete operation.");
                     let filter_results = vec![failed(ErrorCode::InvalidRequest, Some(why)); self.filters.len()];

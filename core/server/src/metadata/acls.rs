@@ -10,7 +10,9 @@ use lab_common::{
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::{
-    acl::{AclBinding, AclOperation, Cidr, PatternType, Permission, ResourceKind, WILDCARD, WILDCARD_PRINCIPAL},
+    acl::{
+        AclBinding, AclFilter, AclOperation, Cidr, PatternType, Permission, ResourceKind, WILDCARD, WILDCARD_PRINCIPAL,
+    },
     wire::metadata_records::AccessControlEntryRecord,
 };
 
@@ -64,6 +66,16 @@ impl Acls {
     pub(crate) fn with_ids(&self) -> impl Iterator<Item = (Uuid, &AclBinding)> {
         let patterns = self.by_pattern.values().flat_map(SortedMap::values);
         patterns.flat_map(|pattern| pattern.0.values().flatten()).map(|(acl, id)| (*id, &**acl))
+    }
+
+    /// Returns the ACLs that `filter` matches, in the order of [`Self::with_ids`]. A filter for one exact resource name
+    /// visits no other.
+    pub(crate) fn selected(&self, filter: &AclFilter) -> impl Iterator<Item = (Uuid, &AclBinding)> {
+        let bound =
+            filter.name.as_deref().filter(|_| filter.pattern_type != PatternType::Match).map_or(Unbounded, Included);
+        let patterns = self.by_pattern.values().flat_map(move |names| names.range::<str, _>((bound, bound)));
+        let acls = patterns.flat_map(|(_, pattern)| pattern.0.values().flatten());
+        acls.filter(|(acl, _)| filter.matches(acl)).map(|(acl, id)| (*id, &**acl))
     }
 
     pub(crate) fn get(&self, id: Uuid) -> Option<&AclBinding> {

@@ -162,7 +162,11 @@ impl MetadataImage {
     fn clear_elr(&mut self, name: &str) -> Change {
         let is_eligible = |p: &PartitionRegistration| !p.elr.is_empty() || !p.last_known_elr.is_empty();
         let mut cleared = Vec::new();
-        for topic in self.topics.values().filter(|topic| name.is_empty() || topic.name == name) {
+        let topics: Vec<&TopicImage> = match name {
+            "" => self.topics.values().map(AsRef::as_ref).collect(),
+            _ => self.topic(name).into_iter().collect(),
+        };
+        for topic in topics {
             let partitions = topic.partitions.iter().filter(|(_, p)| is_eligible(p));
             cleared.extend(partitions.map(|(&partition, _)| (topic.id, partition)));
         }

@@ -6,6 +6,7 @@ use lab_common::{
     bug,
     id::{NodeId, Uuid},
     sorted::{SortedMap, SortedSet},
+    work,
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -48,6 +49,8 @@ pub(super) struct Leader {
     /// The replication progress of each other voter, by node id.
     pub(super) voters: SortedMap<NodeId, Progress>,
     pub(super) observers: SortedMap<ReplicaKey, Progress>,
+    /// No observer's last fetch is older, so none can expire until a session timeout after this time.
+    pub(super) oldest_observer_fetch: Time,
     /// The other voters of a static quorum, as described by their UpdateRaftVoter requests in this epoch.
     pub(super) reported: SortedMap<NodeId, VoterNode>,
     pub(super) check_quorum_deadline: Time,
@@ -88,9 +91,19 @@ impl Leader {
             voters: others.map(|voter| (voter.key.id, Progress::of(voter.key))).collect(),
             reported: SortedMap::new(),
             observers: SortedMap::new(),
+            oldest_observer_fetch: now,
             check_quorum_deadline: check_quorum_deadline(config, now),
             fetched: Default::default(),
         }
+    }
+
+    fn expire_observers(&mut self, now: Time) {
+        let is_recent = |at: Time| now.ms_since(at) < OBSERVER_SESSION_MS;
+        if !is_recent(self.oldest_observer_fetch) {
+            self.observers.retain(|_, progress| progress.last_fetch.is_some_and(is_recent));
+            self.oldest_observer_fetch = self.observers.values().filter_map(|it| it.last_fetch).min().unwrap_or(now);
+        }
+        work::debug_check(|| assert!(self.observers.values().all(|it| it.last_fetch.is_some_and(is_recent))));
     }
 
     /// Returns when the leader's next timer is due: the check that a majority is still fetching, or the next
@@ -232,8 +245,7 @@ impl Raft {
             progress.begin_at = now.plus_ms(fetch_timeout_ms / 2);
             progress
         } else {
-            let stale = |p: &Progress| p.last_fetch.is_none_or(|at| now.ms_since(at) >= OBSERVER_SESSION_MS);
-            leader.observers.retain(|_, progress| !stale(progress));
+            leader.expire_observers(now);
             if is_local
                 || replica.id.0 < 0
                 || (leader.observers.len() >= OBSERVERS_MAX && !leader.observers.contains_key(&replica))

@@ -177,6 +177,7 @@ impl Raft {
             leader.voters.insert(key.id, progress);
         }
         leader.observers.retain(|_, progress| progress.last_fetch.is_some());
+        leader.oldest_observer_fetch = Time::ZERO;
         // A sole voter has no such timer running.
         leader.check_quorum_deadline = check_quorum_deadline(&self.config, self.now);
         leader.fetched.clear();

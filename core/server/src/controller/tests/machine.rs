@@ -21,7 +21,7 @@ use lab_runtime::machine::Input;
 
 use super::{Bench, config, heartbeat, registration};
 
-fn create(name: &str) -> CreateTopicsRequest {
+pub(super) fn create(name: &str) -> CreateTopicsRequest {
     let topic = CreatableTopic { name: name.into(), num_partitions: 1, replication_factor: 1, ..Default::default() };
     CreateTopicsRequest { topics: vec![topic], ..Default::default() }
 }
@@ -218,7 +218,7 @@ fn a_registration_of_an_older_version_is_understood() {
 }
 
 /// Returns the configuration of a controller with an authorizer, whose only super user is `super_user`.
-fn secured(super_user: &str) -> NodeConfig {
+pub(super) fn secured(super_user: &str) -> NodeConfig {
     let properties = [("authorizer.class.name", STANDARD_AUTHORIZER), ("super.users", super_user)];
     NodeConfig { properties: properties.map(|(key, value)| (key.into(), value.into())).into(), ..config() }
 }

@@ -2,6 +2,7 @@
 
 mod machine;
 mod script;
+mod work;
 
 use std::collections::VecDeque;
 
