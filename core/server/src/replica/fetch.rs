@@ -284,6 +284,10 @@ impl ReplicaManager {
             };
             left = left.saturating_sub(i32::try_from(slice.bytes).unwrap_or(i32::MAX)).max(0);
             min_one &= slice.bytes == 0;
+            if attempt.has_missed_enough() {
+                left = 0;
+                min_one = false;
+            }
             slices.push(slice);
         }
         self.loads.end(ctx.out, conn, attempt);

@@ -22,6 +22,9 @@ const ROUNDS_MAX: u32 = 24;
 /// The least length of a request's first load. It doubles with each round, so that a long scan needs few of them.
 const READ_AHEAD_MIN: u32 = 4 << 10;
 const READ_AHEAD_MAX: u32 = 64 << 20;
+/// The most misses in the first load of a fetch, whose response has space for 50 full partitions by default. It also
+/// doubles with each round.
+const FIRST_MISSES_MAX: usize = 64;
 
 /// The loads of the requests that have missed the page cache. A connection has one request at a time.
 #[derive(Clone, Debug, Default)]
@@ -103,6 +106,11 @@ impl Attempt {
     /// Returns an attempt that waits for the disk, for a search that belongs to no connection.
     pub(super) fn in_place() -> Self {
         Self { rounds: ROUNDS_MAX, ..Self::default() }
+    }
+
+    /// Whether the remaining partitions should wait for the next attempt, which knows how much space is left for them.
+    pub(super) fn has_missed_enough(&self) -> bool {
+        self.misses.borrow().len() >= FIRST_MISSES_MAX << self.rounds.min(ROUNDS_MAX)
     }
 
     /// Runs `search` on the cached part of `disk`. Returns `None` if it has needed more.
