@@ -1,6 +1,8 @@
 //! Performs the outputs of state machines, in order.
 
+use lab_protocol::wire::batch::Codecs;
 use lab_runtime::{
+    job::run_job,
     machine::{Output, Time},
     trace::Event,
 };
@@ -53,7 +55,7 @@ impl World {
                 self.enqueue(at, ScheduledTask::Synced { node: ix, incarnation, token, target, was_open });
             }
             Output::Job { token, job } => {
-                let result = Box::new(job.run());
+                let result = Box::new(run_job(job, Codecs::PORTABLE));
                 let incarnation = self.nodes[ix].incarnation;
                 let at = Time(self.now.0 + self.scenario.job_us);
                 self.enqueue(at, ScheduledTask::JobDone { node: ix, incarnation, token, result });
