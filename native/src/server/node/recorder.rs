@@ -149,6 +149,7 @@ impl<M: Viewed> Machine for Recorded<M> {
     fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
         self.step(ctx, input);
         while let Some(done) = finish_small_job(ctx.out) {
+            ctx.out.begin(None);
             self.step(ctx, done);
         }
     }
