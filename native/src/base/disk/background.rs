@@ -72,6 +72,14 @@ impl FileDisk {
 
     /// Renames `from` to `to`, and leaves it to a worker to free the space of a file that this overwrites.
     pub(super) fn move_over(&self, from: &Path, to: &Path) -> io::Result<()> {
+        // The checkpoints of a deleted partition are not worth an fsync.
+        if to.to_string_lossy().ends_with(removals::SUFFIX) {
+            let mut unfinished = self.replacements.lock();
+            fs::rename(from, to)?;
+            unfinished.cancel_under(from);
+            return Ok(());
+        }
+
         self.replacements.finish_under(from)?;
         self.replacements.finish_under(to)?;
 

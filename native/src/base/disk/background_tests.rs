@@ -33,7 +33,7 @@ impl Stalled {
 
         let (remove, removals) = mpsc::channel();
         let (replace, replacements) = mpsc::channel();
-        disk.workers = Some(Workers { removals: Removals(remove), replacements: replace });
+        disk.workers = Some(Workers { removals: Removals::new(remove), replacements: replace });
         Self { disk, removals, _replacements: replacements, dir }
     }
 
@@ -84,7 +84,7 @@ fn the_next_start_deletes_what_was_removed_and_nothing_else() {
 
     let next = FileDisk::new(it.dir.path()).unwrap().with_workers();
     let (sender, done) = mpsc::channel();
-    next.workers.as_ref().unwrap().removals.0.send(Task::Notify(sender)).unwrap();
+    next.workers.as_ref().unwrap().removals.send(Task::Notify(sender));
     done.recv().unwrap();
     assert_eq!(entries(), 1);
     assert_eq!(next.read("__removed-0/f").unwrap(), "a topic");
@@ -120,6 +120,24 @@ fn a_write_to_a_full_disk_is_retried_after_the_removals() {
     it.disk.with_freed_resources(write).unwrap();
     drop(it);
     assert!(worker.join().unwrap());
+}
+
+#[test]
+fn a_slow_removal_delays_only_one_write_to_a_full_disk() {
+    let it = Stalled::new();
+    for _ in 0..3 {
+        it.disk.with_freed_resources(|| Err::<(), _>(io::ErrorKind::StorageFull.into())).unwrap_err();
+    }
+    assert_eq!(it.removals.try_iter().filter(|task| matches!(task, Task::Notify(_))).count(), 1);
+}
+
+#[test]
+fn deleting_a_partition_does_not_wait_for_its_checkpoints() {
+    let mut it = Stalled::new();
+    it.write("new", Durability::Deferred);
+    it.disk.rename("d", "d.1-delete").unwrap();
+    assert_eq!(fs::read_to_string(it.dir.path().join("d.1-delete/f")).unwrap(), "old");
+    assert!(it.disk.read("d/f").is_err());
 }
 
 #[test]

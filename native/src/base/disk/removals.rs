@@ -5,12 +5,13 @@
 //! What it leaves behind is hidden from the state machine, and deleted at the next start.
 
 use std::{
+    cell::RefCell,
     fs::{self, File},
     io::{self, ErrorKind},
     path::{Path, PathBuf},
     sync::{
         Arc,
-        mpsc::{self, Receiver, RecvTimeoutError, Sender},
+        mpsc::{self, Receiver, RecvTimeoutError, Sender, TryRecvError},
     },
     thread,
     time::Duration,
@@ -23,7 +24,7 @@ use crate::base::random::random_u64;
 /// The start and the end of the name of a removed file or directory, around 32 hex digits. It has the form of a deleted
 /// partition's name, because Kafka does not start with any other unknown directory (`LogManager.loadLog`).
 const PREFIX: &str = "__removed-0.";
-const SUFFIX: &str = "-delete";
+pub(super) const SUFFIX: &str = "-delete";
 
 /// How often the thread checks whether it has become the last user of a file.
 const CLOSE_INTERVAL: Duration = Duration::from_millis(20);
@@ -32,7 +33,11 @@ const MAX_WAIT: Duration = Duration::from_secs(2);
 
 /// The queue of the thread that deletes and closes files.
 #[derive(Debug)]
-pub(super) struct Removals(pub(super) Sender<Task>);
+pub(super) struct Removals {
+    tasks: Sender<Task>,
+    /// The notification for which [`Self::wait`] has stopped waiting.
+    overdue: RefCell<Option<Receiver<()>>>,
+}
 
 #[derive(Debug)]
 pub(super) enum Task {
@@ -50,7 +55,11 @@ impl Removals {
             run(&tasks);
         };
         thread::Builder::new().name("disk-removals".into()).spawn(body).expect("a thread can be spawned");
-        Self(sender)
+        Self::new(sender)
+    }
+
+    pub(super) fn new(tasks: Sender<Task>) -> Self {
+        Self { tasks, overdue: RefCell::default() }
     }
 
     /// Frees the name `path`, which is somewhere in `log_dir`, and leaves the deletion to the thread.
@@ -71,15 +80,21 @@ impl Removals {
         self.send(Task::Close(file));
     }
 
-    /// Blocks until the thread has performed its queue, or for [`MAX_WAIT`].
+    /// Blocks until the thread has performed its queue, or for [`MAX_WAIT`]. One slow removal causes only one such wait,
+    /// because several would add up to a broker's session timeout.
     pub(super) fn wait(&self) {
+        let mut overdue = self.overdue.borrow_mut();
+        if overdue.as_ref().is_some_and(|done| done.try_recv() == Err(TryRecvError::Empty)) {
+            return;
+        }
+
         let (sender, done) = mpsc::channel();
         self.send(Task::Notify(sender));
-        let _ = done.recv_timeout(MAX_WAIT);
+        *overdue = done.recv_timeout(MAX_WAIT).is_err().then_some(done);
     }
 
-    fn send(&self, task: Task) {
-        self.0.send(task).expect("the thread runs until its queue is dropped");
+    pub(super) fn send(&self, task: Task) {
+        self.tasks.send(task).expect("the thread runs until its queue is dropped");
     }
 }
 
