@@ -195,7 +195,9 @@ async fn a_question_about_an_application_shows_it_on_a_phone() {
     let scenario = "offsets.topic.num.partitions=1,topic clicks partitions=1,table totals,producer P1,\
                     application T1 subscribe=clicks group.id=g exactly-once=off steps=\"parse | insert totals\",\
                     traffic clicks every=500 keys=4 values=x,opens=15000";
-    let page = Page::open(&server.url(&format!("/#scenario={scenario}")), 390, 664).await;
+    let page = Page::open(&server.url("/#course"), 390, 664).await;
+    page.eval("sessionStorage.removeItem('kafka-lab.tools')").await;
+    page.goto(&server.url(&format!("/#scenario={scenario}"))).await;
     pose(&page, "why-stuck").await;
 
     let is_shown = "(card => { const box = card.getBoundingClientRect(); \
