@@ -21,7 +21,7 @@ pub enum SyncTarget {
     Path(String),
 }
 
-/// What a crash may leave of a file that [`Disk::replace_with`] has replaced. The new content is always readable
+/// The crash guarantee for a file that [`Disk::replace_with`] has replaced. The new content is always readable
 /// immediately, and durable after a sync of `SyncTarget::Path`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {

@@ -50,7 +50,7 @@ pub(super) struct Queue {
     lent: Vec<FileSlice>,
 }
 
-/// What the front of a queue needs next.
+/// The state of the first piece in a queue.
 pub(super) enum Front {
     Empty,
     NotBefore(Instant),

@@ -1,4 +1,4 @@
-//! What the members of a group subscribe to and own, so that a request about one member visits no other.
+//! Indexes a group's subscriptions and assignments, so that a request about one member visits no other.
 
 use lab_common::sorted::SortedSet;
 

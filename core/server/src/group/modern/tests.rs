@@ -42,7 +42,7 @@ struct World {
     end: i64,
 }
 
-/// What a member sends. It reports no units, so each heartbeat confirms a revocation.
+/// A member's request. It reports no units, so each heartbeat confirms a revocation.
 #[derive(Default)]
 struct Client {
     id: String,
