@@ -1,6 +1,8 @@
 //! Maps each key to the offset of its latest record (`SkimpyOffsetMap`). It stores hashes instead of keys, so every
 //! entry counts as 24 bytes. Once the map is full, the rest of the log waits for the next cleaning pass.
 
+use std::mem::take;
+
 use lab_common::{bug, work};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -10,6 +12,8 @@ use sha2::{Digest, Sha256};
 const BYTES_PER_KEY: u64 = 24;
 /// The smallest table that is worth growing from.
 const SLOTS_MIN: usize = 16;
+/// The number of offsets for which a map marks superseded records, in at most 8 MiB. Offsets can have gaps of any size.
+const MARKED_OFFSETS_MAX: u64 = 1 << 26;
 /// An unused slot. No record in a log has a negative offset.
 const VACANT: (KeyHash, i64) = (KeyHash([0; 16]), -1);
 
@@ -38,6 +42,13 @@ pub struct OffsetMap {
     /// compaction pass.
     #[serde(skip)]
     keys_max: usize,
+    /// The offset of the first record that was added.
+    #[serde(skip)]
+    first_offset: Option<i64>,
+    /// A bit for each offset from `first_offset`, which is set if a later record has the same key. It spares the copy a
+    /// second hash and look-up of each key.
+    #[serde(skip)]
+    superseded: Vec<u64>,
     /// The highest log offset that this key-to-offset map covers, or -1 if it covers none yet. Records after it have
     /// not been scanned, so compaction keeps them.
     latest_offset: i64,
@@ -49,12 +60,13 @@ impl OffsetMap {
     pub fn new(buffer_bytes: u64, load_factor: f64) -> Self {
         let keys_max = (buffer_bytes.min(i32::MAX as u64) / BYTES_PER_KEY) as f64 * load_factor;
         // Hold at least one key: Kafka does not start with a map that can hold none.
-        Self { slots: Vec::new(), keys: 0, keys_max: (keys_max as usize).max(1), latest_offset: -1 }
+        let keys_max = (keys_max as usize).max(1);
+        Self { slots: Vec::new(), keys: 0, keys_max, first_offset: None, superseded: Vec::new(), latest_offset: -1 }
     }
 
     /// Moves the keys to the returned map, and leaves this one empty.
     pub(super) fn take(&mut self) -> Self {
-        Self { slots: std::mem::take(&mut self.slots), keys: std::mem::take(&mut self.keys), ..*self }
+        Self { slots: take(&mut self.slots), keys: take(&mut self.keys), superseded: take(&mut self.superseded), ..*self }
     }
 
     /// Records the latest offset of `key` and returns `true`. If the map is full, changes nothing and returns `false`,
@@ -68,10 +80,23 @@ impl OffsetMap {
         }
 
         let slot = self.slot_of(key);
-        self.keys += usize::from(self.slots[slot].1 == VACANT.1);
-        self.slots[slot] = (key, offset);
+        let (_, previous) = std::mem::replace(&mut self.slots[slot], (key, offset));
+        if previous == VACANT.1 {
+            self.keys += 1;
+        } else if let Some((word, bit)) = self.mark_of(previous) {
+            self.superseded.resize(self.superseded.len().max(word + 1), 0);
+            self.superseded[word] |= bit;
+        }
+
+        self.first_offset.get_or_insert(offset);
         self.latest_offset = offset;
         true
+    }
+
+    /// Returns the index in `superseded` and the bit for `offset`, if it has one.
+    fn mark_of(&self, offset: i64) -> Option<(usize, u64)> {
+        let at = u64::try_from(offset.checked_sub(self.first_offset?)?).ok().filter(|at| *at < MARKED_OFFSETS_MAX)?;
+        Some(((at / 64) as usize, 1 << (at % 64)))
     }
 
     /// Doubles the table, unless it has its final size. A tenth of the final table stays vacant, so with the default load
@@ -120,6 +145,14 @@ impl OffsetMap {
         let newest = self.slots.get(self.slot_of(KeyHash::of(key))).filter(|entry| entry.1 != VACANT.1);
         newest.is_none_or(|&(_, newest)| offset >= newest + i64::from(bug!(NewestValueGoes)))
     }
+
+    /// The opposite of [`Self::is_newest`], for a record of the log that filled this map.
+    pub(super) fn is_superseded(&self, key: &[u8], offset: i64) -> bool {
+        match self.mark_of(offset) {
+            Some((word, bit)) => self.superseded.get(word).is_some_and(|word| word & bit != 0) || bug!(NewestValueGoes),
+            None => !self.is_newest(key, offset),
+        }
+    }
 }
 
 #[cfg(test)]
@@ -127,6 +160,25 @@ mod tests {
     use lab_common::sorted::SortedMap;
 
     use super::*;
+
+    #[test]
+    fn the_marks_agree_with_the_table_before_within_and_beyond_their_range() {
+        let mut rng = fastrand::Rng::with_seed(1);
+        let start = 1000;
+        let limit = start + MARKED_OFFSETS_MAX as i64;
+        let offsets = (start - 50..start + 200).chain(limit - 50..limit + 50);
+        let records: Vec<_> = offsets.map(|offset| ([rng.u8(..150)], offset)).collect();
+
+        let mut map = OffsetMap::new(1 << 20, 0.9);
+        for (key, offset) in records.iter().filter(|(_, offset)| *offset >= start) {
+            assert!(map.put(KeyHash::of(key), *offset));
+        }
+
+        for (key, offset) in &records {
+            assert_eq!(map.is_superseded(key, *offset), !map.is_newest(key, *offset), "offset {offset}");
+        }
+        assert_eq!(work::measure(|| _ = map.is_superseded(&records[60].0, records[60].1)), 0);
+    }
 
     #[test]
     fn the_table_agrees_with_a_sorted_map_and_fits_in_its_buffer() {

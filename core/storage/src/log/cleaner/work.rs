@@ -196,7 +196,7 @@ impl Filter {
         // A record without a key was written before compaction was enabled.
         let Some(key) = record.key else { return false };
         let may_go = horizon.is_some_and(|horizon| horizon <= self.now_ms) || bug!(TombstoneGoesAtOnce);
-        self.map.is_newest(key, offset) && (record.value.is_some() || !may_go)
+        !self.map.is_superseded(key, offset) && (record.value.is_some() || !may_go)
     }
 }
 
