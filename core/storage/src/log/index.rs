@@ -1,6 +1,6 @@
 //! A file of sorted, fixed-size entries: the common part of the offset index and the time index.
 //!
-//! New entries are buffered in memory and written a page at a time. Entries lost in a crash are rebuilt from the
+//! New entries are buffered in memory and written in bulk. Entries lost in a crash are rebuilt from the
 //! segment, so an append never waits for an index or fails because of one. The first entry of each page stays in
 //! memory, so a search reads one page.
 
@@ -21,9 +21,10 @@ pub(super) trait Entry: Copy + std::fmt::Debug {
     fn decode(bytes: &[u8]) -> Self;
 }
 
-/// The number of index entries that are buffered in memory before they are written to the index file together,
-/// and that a search reads together.
-const PAGE: usize = 512;
+/// The number of index entries that are buffered in memory before they are written to the index file together.
+const BUFFERED_MAX: usize = 512;
+/// The number of index entries that a search reads together. Copying more would cost as much as the system call.
+const PAGE: usize = 128;
 
 #[derive(Clone, Debug)]
 pub(super) struct Index<E> {
@@ -90,7 +91,7 @@ impl<E: Entry> Index<E> {
         }
         self.pending.push(entry);
         self.last = Some(entry);
-        if self.pending.len() >= PAGE {
+        if self.pending.len() >= BUFFERED_MAX {
             // If the disk is full, the entries stay in memory, where lookups still find them, and the write is retried
             // later.
             let _ = self.write(disk);

@@ -246,14 +246,21 @@ impl Log {
         from: i64,
         matches: impl Fn(i64) -> bool,
     ) -> Result<Option<TimestampOffset>, LookupError> {
-        let Some(position) = segment.position_of(disk, from)? else { return Ok(None) };
-        let window = if disk.reads_index_pages() { SMALL_WINDOW } else { 64 << 10 };
-        let mut scan = Scan::new(segment.file, position, segment.size, window);
+        // The hash of an old recording covers a separate read for each step.
+        let reads_once = disk.reads_index_pages();
+        let start = if reads_once { segment.position_near(disk, from)? } else { segment.position_of(disk, from)? };
+        let Some(start) = start else { return Ok(None) };
+
+        let mut scan = Scan::new(segment.file, start, segment.size, if reads_once { SMALL_WINDOW } else { 64 << 10 });
         while let Some((at, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
-            if !matches(header.max_timestamp) {
+            if header.last_offset() < from || !matches(header.max_timestamp) {
                 continue;
             }
-            let batch = Batch { header, bytes: disk.read_at(segment.file, at, header.total_len())? };
+            let bytes = match scan.buffered(at, header.total_len()).filter(|_| reads_once) {
+                Some(bytes) => bytes,
+                None => disk.read_at(segment.file, at, header.total_len())?,
+            };
+            let batch = Batch { header, bytes };
             let is_it = |offset: i64, timestamp: i64| matches(timestamp) && offset >= from;
             if let Some((offset, timestamp)) = find_in(&batch, is_it)? {
                 let leader_epoch = header.partition_leader_epoch;

@@ -76,6 +76,13 @@ impl Scan {
         Ok(Some((at, Batch { header, bytes })))
     }
 
+    /// Returns the `len` bytes at `position`, if the read buffer holds them.
+    pub(super) fn buffered(&self, position: u64, len: usize) -> Option<Bytes> {
+        let from = usize::try_from(position.checked_sub(self.window_at)?).ok()?;
+        let to = from.checked_add(len).filter(|to| *to <= self.window.len())?;
+        Some(self.window.slice(from..to))
+    }
+
     /// Returns the header of the next batch without advancing the scan, or `None` at the end of the scan. Fails if the
     /// header is invalid or the batch extends past the scan's end.
     fn peek(&mut self, disk: &dyn Disk) -> Result<Option<BatchHeader>, ScanError> {

@@ -364,6 +364,16 @@ impl Segment {
         Ok(None)
     }
 
+    /// Returns the position of a batch at or shortly before the one that contains `offset`, without reading the segment
+    /// file.
+    pub(super) fn position_near(&self, disk: &dyn Disk, offset: i64) -> DiskResult<Option<u64>> {
+        if offset >= self.next_offset {
+            return Ok(None);
+        }
+        let relative = self.relative(offset);
+        self.tail.position_of(relative).map_or_else(|| self.offsets.position_before(disk, relative), Ok).map(Some)
+    }
+
     /// Returns an upper bound for the offsets stored before byte `position` of the segment file
     /// (`OffsetIndex.fetchUpperBoundOffset`). The bound is the offset of the first indexed batch at or after
     /// `position`. Returns `None` if no such batch is indexed.

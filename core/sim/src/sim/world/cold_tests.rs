@@ -238,7 +238,7 @@ fn a_search_that_misses_the_page_cache_waits_for_a_load() {
     }
 
     let reads = bench.after(&list_offsets(20), true).disk.cached_reads.get();
-    assert_eq!(reads, 5, "a page of each index, two scans and the batch");
+    assert_eq!(reads, 3, "a page of each index, and one of the segment");
 
     let mut failed = bench.after(&fetch(500, 1), false);
     failed.complete_loads(&Err(DiskError::Broken("bad sector".into())), false);
