@@ -188,7 +188,6 @@ impl ReplicaManager {
     pub(super) fn complete_parked_fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedFetch) {
         let slices = self.read_again(ctx, image, &mut parked);
         if self.loads.is_waiting(parked.reply.conn) {
-            parked.plan.min_bytes = 0;
             return self.park_for_load(ctx, parked);
         }
         if slices.iter().any(|slice| slice.remote.is_some()) {

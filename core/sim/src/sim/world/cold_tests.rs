@@ -96,12 +96,13 @@ struct Bench {
     disk: ColdDisk,
     now: Now,
     conn: ConnId,
+    producer: ConnId,
     load: Option<(Token, Vec<FileSlice>)>,
     response: Option<Vec<Part>>,
 }
 
 impl Bench {
-    /// Returns a broker with a share session on a log that has two pages in each index, and more batches than its tail.
+    /// Returns a broker with a share session on a log that has several pages in each index, and more batches than its tail.
     fn new() -> Self {
         let mut scenario = Scenario::cluster("cold", 1, 1);
         let configs = vec![("index.interval.bytes".into(), "1".into()), ("retention.ms".into(), "-1".into())];
@@ -130,22 +131,14 @@ impl Bench {
         let conn = world.connect_as("User:ANONYMOUS", BROKER).unwrap();
         world.request_on(BROKER, conn, share_fetch(0, topics), 5000);
 
+        let producer = world.connect_as("User:ANONYMOUS", BROKER).unwrap();
         for timestamp in 0..1100 {
-            let mut batch = BatchBuilder::new();
-            batch.push(timestamp, None, Some(b"value"), &[]);
-            let partition_data = vec![PartitionProduceData { index: 0, records: batch.build().into() }];
-            let topic_data = vec![TopicProduceData { name: TOPIC.into(), partition_data, ..Default::default() }];
-            world.request_on(
-                BROKER,
-                conn,
-                encode(9, &ProduceRequest { acks: 1, topic_data, ..Default::default() }),
-                1000,
-            );
+            world.request_on(BROKER, producer, produce(timestamp), 1000);
         }
 
         let node = node(&world);
         let disk = ColdDisk { disk: node.disk.clone(), ..ColdDisk::default() };
-        Self { node, disk, now: Now { mono: world.now(), wall_ms: 0 }, conn, load: None, response: None }
+        Self { node, disk, now: Now { mono: world.now(), wall_ms: 0 }, conn, producer, load: None, response: None }
     }
 
     fn handle(&mut self, input: Input) {
@@ -188,6 +181,14 @@ impl Bench {
 
 fn encode<R: Request>(version: i16, request: &R) -> Bytes {
     Records::Parts(frame::request_parts(version, 1, "test", request)).bytes()
+}
+
+fn produce(timestamp: i64) -> Bytes {
+    let mut batch = BatchBuilder::new();
+    batch.push(timestamp, None, Some(b"value"), &[]);
+    let partition_data = vec![PartitionProduceData { index: 0, records: batch.build().into() }];
+    let topic_data = vec![TopicProduceData { name: TOPIC.into(), partition_data, ..Default::default() }];
+    encode(9, &ProduceRequest { acks: 1, topic_data, ..Default::default() })
 }
 
 fn fetch(max_wait_ms: i32, min_bytes: i32) -> Bytes {
@@ -249,6 +250,13 @@ fn a_search_that_misses_the_page_cache_waits_for_a_load() {
     let mut waiting = bench.after(&fetch(500, 1 << 20), false);
     waiting.complete_loads(&Ok(()), true);
     assert_eq!(waiting.response, None, "fetch.min.bytes still applies");
+    waiting.disk.loaded.clear();
+    waiting.handle(Input::Frame { conn: bench.producer, bytes: produce(2000), cause: None });
+    waiting.complete_loads(&Ok(()), true);
+    assert_eq!(waiting.response, None, "a miss while the new bytes are counted does not end the wait");
+
+    let mut waiting = bench.after(&fetch(500, 1 << 20), false);
+    waiting.complete_loads(&Ok(()), true);
     waiting.disk.loaded.clear();
     waiting.wait(500);
     waiting.complete_loads(&Ok(()), true);
