@@ -2,6 +2,7 @@
 //! thread through a handle.
 
 mod background;
+mod leases;
 mod mounts;
 pub(crate) mod page_cache;
 mod removals;
@@ -25,6 +26,8 @@ use lab_common::sorted::SortedMap;
 use lab_storage::disk::{Disk, DiskError, DiskResult, Durability, FileId, mount_of};
 
 use background::Workers;
+pub use leases::Lease;
+use leases::Leases;
 use replacements::Replacements;
 pub use sync::SyncHandle;
 
@@ -56,6 +59,7 @@ pub struct FileDisk {
     /// and later reopened on demand.
     open_files: Cell<usize>,
     clock: Cell<u64>,
+    leases: RefCell<Leases>,
     replacements: Replacements,
     workers: Option<Workers>,
 }
@@ -95,6 +99,7 @@ impl FileDisk {
             idle: RefCell::default(),
             open_files: Cell::new(open_files()),
             clock: Cell::new(0),
+            leases: RefCell::default(),
             replacements: Replacements::default(),
             workers: None,
         }
@@ -251,6 +256,7 @@ impl Disk for FileDisk {
 
     fn close(&mut self, file: FileId) {
         let Ok(number) = self.number(file) else { return };
+        self.keep_for_lease(file);
         self.handles[file.0 as usize] = None;
         let open = &mut self.files[number];
         open.users -= 1;
@@ -305,6 +311,7 @@ impl Disk for FileDisk {
         handle.set_len(shorter).map_err(disk_error)?;
         self.files[number].len = shorter;
         self.files[number].generation += 1;
+        self.leases.get_mut().revoke_closed();
         Ok(())
     }
 

@@ -9,14 +9,34 @@ use std::{
 use bytes::Bytes;
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice};
 
-use super::{FileDisk, disk_error};
+use super::{FileDisk, Lease, disk_error};
 
 impl FileDisk {
-    /// Returns the open file that contains the byte range `slice`, for a zero-copy send. Returns `None` if the file is
-    /// closed, or was truncated since the slice was created.
+    /// Returns the file that contains the byte range `slice`, for a zero-copy send. Returns `None` if the file is closed
+    /// without a lease, or was truncated since the slice was created.
     pub fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
-        let (file, handle) = self.opened(slice.file).ok()?;
+        let Ok((file, handle)) = self.opened(slice.file) else { return self.leases.borrow().closed_file(slice) };
         (file.generation == slice.generation).then_some(handle)
+    }
+
+    /// Whether [`Self::pin`] would find the bytes of `slice`. Opens no descriptor.
+    pub(crate) fn has_slice(&self, slice: &FileSlice) -> bool {
+        self.generation(slice.file) == slice.generation || self.leases.borrow().closed_file(slice).is_some()
+    }
+
+    /// Keeps `file` readable until the result is dropped, even if it is closed.
+    pub(crate) fn lease(&self, file: FileId) -> Lease {
+        if self.file(file).is_ok() { self.leases.borrow_mut().grant(file) } else { Lease::default() }
+    }
+
+    /// Gives the descriptor of `id`, which is about to be closed, to its lease, if that is held.
+    pub(super) fn keep_for_lease(&self, id: FileId) {
+        let lease = self.leases.borrow_mut().take(id);
+        if let Some(lease) = lease
+            && let Ok((open, file)) = self.opened(id)
+        {
+            self.leases.borrow_mut().hand_over(id, &lease, file, open.generation);
+        }
     }
 
     /// Reads the byte range `slice` of a file. Fails if the file was truncated since the slice was created, because the

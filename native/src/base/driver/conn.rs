@@ -125,7 +125,7 @@ impl Conn {
         TappedFrame { conn: self.id, peer: self.peer.get(), remote: &self.remote, sent, at, len, head, bytes }
     }
 
-    pub(super) fn push_frame(&self, len: usize, parts: Vec<Part>) {
+    pub(super) fn push_frame(&self, files: &impl Files, len: usize, parts: Vec<Part>) {
         if !self.accepted && self.waiting_since.get().is_none() {
             self.waiting_since.set(Some(Instant::now()));
         }
@@ -135,7 +135,7 @@ impl Conn {
         if delay > Duration::ZERO {
             queue.push_delay(Instant::now() + delay);
         }
-        queue.push_frame(len, parts);
+        queue.push_frame(files, len, parts);
 
         if queue.in_memory() > CONGESTED {
             self.congested.set(true);
@@ -198,7 +198,7 @@ impl Conn {
     /// Writes as much queued output to the socket as possible without blocking. The result says whether the queue is
     /// now empty, or why writing stopped.
     ///
-    /// Fails on a socket error, or if a file that is being sent has been truncated or closed.
+    /// Fails on a socket error, or if a file that is being sent has been truncated.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();

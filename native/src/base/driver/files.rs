@@ -6,12 +6,24 @@ use bytes::{Bytes, BytesMut};
 use lab_runtime::machine::Part;
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget};
 
+use crate::base::disk::Lease;
+
 /// A `Disk` with the extra operations that the driver needs: zero-copy sends from its files, and fsyncs that run on
 /// another thread.
 pub trait Files: Disk {
     /// Returns the open file that contains the byte range `slice`, for a zero-copy send. The handle stays readable even
     /// if the file is deleted. Returns `None` if the file is closed, or was truncated since the slice was created.
     fn pin(&self, slice: &FileSlice) -> Option<Arc<File>>;
+
+    /// Whether the bytes of `slice` are still those that it was created with.
+    fn has_slice(&self, slice: &FileSlice) -> bool {
+        self.generation(slice.file) == slice.generation
+    }
+
+    /// Keeps `file` available to [`Self::pin`] until the result is dropped, if the disk can do that.
+    fn lease(&self, _file: FileId) -> Lease {
+        Lease::default()
+    }
 
     /// Reads the byte range `slice` of a file into memory. Fails if the file was truncated since the slice was created.
     fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes>;
@@ -106,6 +118,14 @@ impl Files for NoFiles {
 impl Files for crate::base::disk::FileDisk {
     fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
         Self::pin(self, slice)
+    }
+
+    fn has_slice(&self, slice: &FileSlice) -> bool {
+        Self::has_slice(self, slice)
+    }
+
+    fn lease(&self, file: FileId) -> Lease {
+        Self::lease(self, file)
     }
 
     fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {

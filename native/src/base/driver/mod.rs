@@ -520,7 +520,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     }
                     counters.frames_out += 1;
                     counters.bytes_out += len as u64 + 4;
-                    conn.push_frame(len, parts);
+                    conn.push_frame(disk, len, parts);
                 }
                 Output::Mute { conn } => with(conns, conn, |conn| conn.muted.set(true)),
                 Output::Unmute { conn } => with(conns, conn, |conn| {

@@ -20,7 +20,7 @@ use super::{
     files::Files,
     tls::{self, Session},
 };
-use crate::base::disk::page_cache;
+use crate::base::disk::{Lease, page_cache};
 
 /// The longest file slice that is copied to a plaintext socket. Up to this length, one write for several slices and
 /// their headers costs less than a `sendfile` for each.
@@ -48,6 +48,8 @@ pub(super) struct Queue {
     /// The slices that `sendfile` has taken since the queue was last empty. The socket refers to their pages, so a
     /// truncation can still change what the peer receives.
     lent: Vec<FileSlice>,
+    /// The leases of the files that were queued since the queue was last empty.
+    leases: Vec<Lease>,
 }
 
 /// The state of the first piece in a queue.
@@ -91,7 +93,7 @@ impl Queue {
         self.pieces.push_back(Piece::NotBefore(until));
     }
 
-    pub(super) fn push_frame(&mut self, len: usize, parts: Vec<Part>) {
+    pub(super) fn push_frame(&mut self, files: &impl Files, len: usize, parts: Vec<Part>) {
         let len = i32::try_from(len).expect("frames are smaller than 2 GiB");
         self.pieces.push_back(Piece::Length(len.to_be_bytes(), 0));
 
@@ -104,6 +106,7 @@ impl Queue {
                 Part::File(slice) => {
                     let route = if slice.len > COPY_MAX { Route::ZeroCopy } else { Route::Copy };
                     self.pieces.push_back(Piece::File(slice, route));
+                    self.leases.push(files.lease(slice.file));
                 }
             }
         }
@@ -168,6 +171,7 @@ impl Queue {
         self.advance(written);
         if self.pieces.is_empty() {
             self.lent.clear();
+            self.leases.clear();
         }
         Ok(written)
     }
@@ -308,8 +312,8 @@ pub(super) fn pin(files: &impl Files, slice: &FileSlice) -> io::Result<Arc<File>
 }
 
 fn check(files: &impl Files, slice: &FileSlice) -> io::Result<()> {
-    if files.generation(slice.file) != slice.generation {
-        return Err(io::Error::other("a file was truncated or closed while it was being sent"));
+    if !files.has_slice(slice) {
+        return Err(io::Error::other("a file was truncated while it was being sent"));
     }
     Ok(())
 }

@@ -36,7 +36,7 @@ impl Bench {
         }
 
         let mut queue = Queue::default();
-        queue.push_frame(body.len(), parts);
+        queue.push_frame(&disk, body.len(), parts);
         let frame = [&(body.len() as u32).to_be_bytes()[..], &body].concat();
 
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -104,7 +104,7 @@ async fn waiting_slices_hold_no_memory_or_files_and_arrive_intact() {
 }
 
 #[tokio::test]
-async fn a_frame_stays_incomplete_if_a_file_is_rewritten_or_closed() {
+async fn a_frame_stays_incomplete_if_a_file_is_rewritten() {
     for len in [100, COPY_MAX + 1] {
         let mut bench = Bench::new(&[len, len]).await;
         bench.rewrite(1);
@@ -112,7 +112,22 @@ async fn a_frame_stays_incomplete_if_a_file_is_rewritten_or_closed() {
 
         let mut bench = Bench::new(&[len, len]).await;
         bench.disk.close(bench.slices[1].file);
+        bench.slices[1].file = bench.disk.open("1").unwrap();
+        bench.rewrite(1);
         assert!(bench.transfer(bench.frame.len()).await.is_err());
+    }
+}
+
+#[tokio::test]
+async fn a_removed_file_is_sent_and_then_released() {
+    for len in [100, COPY_MAX + 1] {
+        let mut bench = Bench::new(&[len, len]).await;
+        let descriptor = Arc::downgrade(&bench.disk.pin(&bench.slices[1]).unwrap());
+        bench.disk.close(bench.slices[1].file);
+        bench.disk.remove("1").unwrap();
+
+        assert!(bench.transfer(bench.frame.len()).await.unwrap() == bench.frame);
+        assert_eq!(descriptor.strong_count(), 0);
     }
 }
 
