@@ -309,7 +309,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Replication,
-        "One log is compacted at a time, as fast as the disk allows: log.cleaner.threads and log.cleaner.io.max.bytes.per.second are stored and have no effect. Compaction and a coordinator's loading read on the event loop, so a page cache miss delays all clients. Fetch, ShareFetch and ListOffsets use worker threads, if Linux offers non-blocking reads for the file system.",
+        "One log is compacted at a time, as fast as the disk allows: log.cleaner.threads and log.cleaner.io.max.bytes.per.second are stored and have no effect. Fetch, ShareFetch, ListOffsets, compaction and a coordinator's loading read on worker threads after a page cache miss, if Linux offers non-blocking reads for the file system. Recovery, repairs and moves between log directories read on the event loop, so their misses delay all clients.",
     ),
     choice(
         Area::Replication,

@@ -10,7 +10,7 @@ use super::Broker;
 use crate::{
     coordinator::{Append, CoordinatorRuntime, CoordinatorShard, Effect, WriteKind},
     metadata::image::MetadataImage,
-    replica::{PartitionKey, produce::PlannedBatch},
+    replica::{PartitionKey, loads::Reader, produce::PlannedBatch},
 };
 
 /// The maximum number of bytes that a loading coordinator replays from one partition's log in one step. The limit lets
@@ -101,17 +101,29 @@ impl Broker {
     /// next batches from the log and replays them.
     fn replay_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         for (partition, next_offset) in S::runtime(self).0.loading() {
-            let key = self.key_of::<S>(partition);
-            let Some(leader) = key.and_then(|k| self.replicas.leading(&self.image, k).ok()) else { continue };
+            let Some(key) = self.key_of::<S>(partition) else { continue };
+            let reader = Reader::Coordinator(key);
+            if self.replicas.loads.is_waiting(reader) {
+                S::runtime(self).0.wait_for_disk(partition);
+                continue;
+            }
+
+            let Ok(leader) = self.replicas.leading(&self.image, key) else { continue };
             let end_offset = leader.log.log_end_offset();
-            // Unreadable batches are lost to the coordinator. The replica manager detects the disk error separately.
-            let batches = if next_offset < end_offset {
-                leader.log.read_batches(ctx.disk, next_offset, REPLAY_BYTES).unwrap_or_default()
-            } else {
-                Vec::new()
-            };
-            let end = batches.last().is_none_or(|b| b.header.next_offset() >= end_offset);
             let high_watermark = leader.high_watermark();
+            let attempt = self.replicas.loads.begin(reader);
+            // Unreadable batches are lost to the coordinator. The replica manager detects the disk error separately.
+            let batches = attempt.search(ctx.disk, |disk| match next_offset < end_offset {
+                true => leader.log.read_batches(disk, next_offset, REPLAY_BYTES).unwrap_or_default(),
+                false => Vec::new(),
+            });
+            self.replicas.loads.end(ctx.out, reader, attempt);
+            let Some(batches) = batches else {
+                S::runtime(self).0.wait_for_disk(partition);
+                continue;
+            };
+
+            let end = batches.last().is_none_or(|b| b.header.next_offset() >= end_offset);
             let (runtime, image) = S::runtime(self);
             runtime.replay(ctx, image, partition, &batches, end);
             runtime.update_high_watermark(ctx, image, partition, high_watermark);

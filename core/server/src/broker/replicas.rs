@@ -7,12 +7,14 @@ use lab_runtime::machine::{Ctx, Input, Time};
 use lab_storage::disk::DiskResult;
 
 use super::{Broker, component::Component, controller_requests::Purpose};
-use crate::replica::manager::CompletedResponse;
+use crate::replica::{loads::Reader, manager::CompletedResponse};
 
 impl Broker {
-    /// Continues the request that has waited for the load `token`.
+    /// Continues the compaction or request that has waited for the load `token`. A coordinator continues in its next poll.
     pub(super) fn resume_search(&mut self, ctx: &mut Ctx, token: Token, results: Vec<DiskResult<()>>) {
-        let Some(conn) = self.replicas.loads.complete(token, results) else { return };
+        self.replicas.cleaner_loaded(ctx, token);
+
+        let Some(Reader::Request(conn)) = self.replicas.loads.complete(token, results) else { return };
         self.replicas.resume_fetch(ctx, &self.image, conn);
         self.resume_share_fetch(conn);
         if let Some(request) = self.loading_offsets.remove(&conn) {

@@ -19,6 +19,8 @@ pub struct CoordinatorContext<S: CoordinatorShard> {
     /// The progress of loading the coordinator's state from this partition's log. `None` once the whole log has been
     /// replayed.
     loading: Option<Loading>,
+    /// Whether a worker is reading the next batches to load.
+    pub(super) waits_for_disk: bool,
     writes: VecDeque<Write<S::Then>>,
     /// The partition's log end offset after the coordinator's last append. A new write or read completes only once the
     /// high watermark reaches this offset.
@@ -50,6 +52,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
             leader_epoch,
             shard: S::default(),
             loading: Some(Loading { next_offset: start_offset, records: 0, since: now }),
+            waits_for_disk: false,
             writes: VecDeque::new(),
             last_written: 0,
             high_watermark: 0,
@@ -80,6 +83,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
     /// if they are the last, which completes the load.
     pub(super) fn replay(&mut self, env: &mut Env<S>, batches: &[Batch], end: bool) {
         let Some(loading) = &mut self.loading else { return };
+        self.waits_for_disk = false;
         loading.records += replay(&mut self.shard, batches, env.ctx.now.wall_ms);
         if let Some(last) = batches.last() {
             loading.next_offset = last.header.next_offset();

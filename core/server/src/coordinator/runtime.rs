@@ -145,6 +145,14 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
             .collect()
     }
 
+    /// Stops waking the broker for a loading `partition` until its next [`Self::replay`], because its next batches are
+    /// not in the page cache yet.
+    pub(crate) fn wait_for_disk(&mut self, partition: i32) {
+        if let Some(context) = self.contexts.get_mut(&partition) {
+            context.waits_for_disk = true;
+        }
+    }
+
     /// Rebuilds the coordinator's state for a partition that is being loaded, by applying the next `batches` from the
     /// partition's log. `end` is true for the final batches, which complete the load.
     pub fn replay(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, batches: &[Batch], end: bool) {
@@ -182,7 +190,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     pub fn deadline(&self) -> Option<Time> {
         let writes = self.busy_contexts().filter_map(|(_, context)| context.deadline());
         // A partition that is loading must be resumed immediately.
-        let loading = self.busy_contexts().filter_map(|(_, context)| Some(context.loading()?.since));
+        let resumable = self.busy_contexts().filter(|(_, context)| !context.waits_for_disk);
+        let loading = resumable.filter_map(|(_, context)| Some(context.loading()?.since));
         writes.chain(loading).chain(self.timers.deadline()).min()
     }
 

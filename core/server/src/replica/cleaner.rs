@@ -11,14 +11,14 @@ use lab_common::{
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     job::{Job, JobResult},
-    machine::{Ctx, Time},
+    machine::{Ctx, Output, Time},
     trace::{DirectoryChange, EventKind},
 };
 use lab_storage::{
     disk::{Disk, DiskError, Durability, SyncTarget},
     log::{
         checkpoint,
-        cleaner::{Cleanable, Cleaning, OffsetMap, Step, unreadable},
+        cleaner::{Cleanable, Cleaning, OffsetMap, Reads, Step, unreadable},
     },
 };
 
@@ -55,6 +55,7 @@ struct Running {
     key: PartitionKey,
     cleaning: Cleaning,
     job: Option<Token>,
+    load: Option<Token>,
     syncs: SortedSet<Token>,
     cause: Option<EventId>,
 }
@@ -199,14 +200,17 @@ impl ReplicaManager {
         );
         let cleaning = Cleaning::new(&partition.log, cleanable, map, ctx.now.wall_ms);
         let cause = ctx.out.cause();
-        self.continue_cleaning(ctx, Running { key, cleaning, job: None, syncs: SortedSet::new(), cause });
+        let running = Running { key, cleaning, job: None, load: None, syncs: SortedSet::new(), cause };
+        self.continue_cleaning(ctx, running);
     }
 
     /// Performs the next step of a log compaction that is in progress: submits a background job, starts syncing the new
     /// files, or finishes. `running` is the compaction's state.
     fn continue_cleaning(&mut self, ctx: &mut Ctx, mut running: Running) {
         let Some(partition) = self.partitions.get_mut(&running.key) else { return };
-        match running.cleaning.step(&mut partition.log, ctx.disk) {
+        // After a load the step reads in place, so that it ends even if the pages were evicted, and meets any disk error.
+        let reads = if running.load.take().is_some() { Reads::Blocking } else { Reads::Cached };
+        match running.cleaning.step_with(&mut partition.log, ctx.disk, reads) {
             Ok(Step::Work(work)) => {
                 running.job = Some(ctx.out.job(Job::Clean(work)));
                 self.cleaner.running = Some(running);
@@ -226,8 +230,21 @@ impl ReplicaManager {
             }
             Ok(Step::Done) => self.finish_cleaning(ctx, &running),
             Ok(Step::GivenUp) => {}
+            Err(DiskError::NotCached) => {
+                let token = ctx.out.new_token();
+                ctx.out.push(Output::Load { token, slices: Vec::from_iter(running.cleaning.next_read(ctx.disk)) });
+                running.load = Some(token);
+                self.cleaner.running = Some(running);
+            }
             Err(error) => self.cleaning_failed(ctx, running, &error),
         }
+    }
+
+    /// Continues the compaction, if it has waited for the load `token`.
+    pub(crate) fn cleaner_loaded(&mut self, ctx: &mut Ctx, token: Token) {
+        let Some(running) = self.cleaner.running.take_if(|running| running.load == Some(token)) else { return };
+        ctx.out.because(running.cause);
+        self.continue_cleaning(ctx, running);
     }
 
     /// Handles the result of the log cleaner's background job `token`, and continues or aborts the compaction. Does

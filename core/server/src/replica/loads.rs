@@ -1,4 +1,4 @@
-//! Lets a request search a log without making the broker wait for the disk.
+//! Lets a request or a loading coordinator read a log without making the broker wait for the disk.
 //!
 //! An [`Attempt`] reads only from the page cache, and notes what it has missed. The request then waits for an
 //! `Output::Load` of those bytes, and searches again from the start, so the log may change in between. Kafka blocks one
@@ -14,6 +14,8 @@ use lab_common::{
 use lab_runtime::machine::{Outbox, Output};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice};
 
+use super::PartitionKey;
+
 /// The time by which the deadline of a fetch moves whenever it passes during a load.
 pub(crate) const EXTENSION_MS: u64 = 1000;
 /// The number of loads after which a request reads in place. Otherwise, it would never end if its pages were always
@@ -26,11 +28,25 @@ const READ_AHEAD_MAX: u32 = 64 << 20;
 /// doubles with each round.
 const FIRST_MISSES_MAX: usize = 64;
 
-/// The loads of the requests that have missed the page cache. A connection has one request at a time.
+/// The loads of the readers that have missed the page cache.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Loads {
-    by_conn: SortedMap<ConnId, Progress>,
-    by_token: SortedMap<Token, ConnId>,
+    by_reader: SortedMap<Reader, Progress>,
+    by_token: SortedMap<Token, Reader>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reader {
+    /// The request of a connection, which has one at a time.
+    Request(ConnId),
+    /// The coordinator that is loading this partition.
+    Coordinator(PartitionKey),
+}
+
+impl From<ConnId> for Reader {
+    fn from(conn: ConnId) -> Self {
+        Self::Request(conn)
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -50,55 +66,57 @@ pub(crate) struct Attempt {
 }
 
 impl Loads {
-    pub(crate) fn begin(&self, conn: ConnId) -> Attempt {
-        let Some(progress) = self.by_conn.get(&conn) else { return Attempt::default() };
+    pub(crate) fn begin(&self, reader: impl Into<Reader>) -> Attempt {
+        let Some(progress) = self.by_reader.get(&reader.into()) else { return Attempt::default() };
         Attempt { rounds: progress.rounds, failures: progress.failures.clone(), ..Attempt::default() }
     }
 
-    /// Loads what `attempt` has missed, unless `conn` already waits for a load.
-    pub(crate) fn end(&mut self, out: &mut Outbox, conn: ConnId, attempt: Attempt) {
+    /// Loads what `attempt` has missed, unless `reader` already waits for a load.
+    pub(crate) fn end(&mut self, out: &mut Outbox, reader: impl Into<Reader>, attempt: Attempt) {
+        let reader = reader.into();
         let slices = attempt.misses.into_inner();
         if slices.is_empty() {
-            return self.reset(conn);
+            return self.reset(reader);
         }
-        if self.is_waiting(conn) {
+        if self.is_waiting(reader) {
             return;
         }
 
         let loading = slices.iter().map(|slice| slice.file).collect();
-        self.by_conn.insert(conn, Progress { rounds: attempt.rounds + 1, loading, failures: attempt.failures });
+        self.by_reader.insert(reader, Progress { rounds: attempt.rounds + 1, loading, failures: attempt.failures });
         let token = out.new_token();
-        self.by_token.insert(token, conn);
+        self.by_token.insert(token, reader);
         out.push(Output::Load { token, slices });
     }
 
-    /// Makes the next attempt on `conn` a first one. A load in progress continues.
-    pub(crate) fn reset(&mut self, conn: ConnId) {
-        if let Some(Progress { loading, .. }) = self.by_conn.remove(&conn)
+    /// Makes the next attempt of `reader` a first one. A load in progress continues.
+    pub(crate) fn reset(&mut self, reader: impl Into<Reader>) {
+        let reader = reader.into();
+        if let Some(Progress { loading, .. }) = self.by_reader.remove(&reader)
             && !loading.is_empty()
         {
-            self.by_conn.insert(conn, Progress { loading, ..Progress::default() });
+            self.by_reader.insert(reader, Progress { loading, ..Progress::default() });
         }
     }
 
-    pub(crate) fn is_waiting(&self, conn: ConnId) -> bool {
-        self.by_conn.get(&conn).is_some_and(|progress| !progress.loading.is_empty())
+    pub(crate) fn is_waiting(&self, reader: impl Into<Reader>) -> bool {
+        self.by_reader.get(&reader.into()).is_some_and(|progress| !progress.loading.is_empty())
     }
 
-    /// Handles an `Input::Loaded`. Returns the connection whose request can continue, unless it has closed.
-    pub(crate) fn complete(&mut self, token: Token, results: Vec<DiskResult<()>>) -> Option<ConnId> {
-        let conn = self.by_token.remove(&token)?;
-        let progress = self.by_conn.get_mut(&conn)?;
+    /// Handles an `Input::Loaded`. Returns the reader that can continue, unless its connection has closed.
+    pub(crate) fn complete(&mut self, token: Token, results: Vec<DiskResult<()>>) -> Option<Reader> {
+        let reader = self.by_token.remove(&token)?;
+        let progress = self.by_reader.get_mut(&reader)?;
         for (file, result) in progress.loading.drain(..).zip(results) {
             if let Err(error) = result {
                 progress.failures.push((file, error));
             }
         }
-        Some(conn)
+        Some(reader)
     }
 
     pub(super) fn cancel(&mut self, conn: ConnId) {
-        self.by_conn.remove(&conn);
+        self.by_reader.remove(&conn.into());
     }
 }
 

@@ -62,6 +62,13 @@ impl Recording {
         Ok(inputs)
     }
 
+    #[cfg(test)]
+    pub(crate) fn last_input(&self) -> Option<Input> {
+        let mut entries = self.entries.clone();
+        let entries = std::iter::from_fn(|| entries.next().unwrap());
+        entries.filter_map(|entry| if let Entry::Told { input, .. } = entry { input } else { None }).last()
+    }
+
     /// Runs the recorded program again on an in-memory disk, with the recorded files, inputs and disk errors. Fails at
     /// the first input whose outputs or disk changes differ from the recording.
     pub fn replay(&self) -> Result<Replayed, ReplayError> {

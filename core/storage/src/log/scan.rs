@@ -44,11 +44,24 @@ pub(super) struct Scan {
     window: Bytes,
     window_at: u64,
     window_len: usize,
+    reads: Reads,
+}
+
+/// What a scan does if its next bytes are not in the page cache.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reads {
+    Blocking,
+    /// It fails with [`DiskError::NotCached`].
+    Cached,
 }
 
 impl Scan {
     pub(super) fn new(file: FileId, position: u64, end: u64, window_len: usize) -> Self {
-        Self { file, end, position, window: Bytes::new(), window_at: position, window_len }
+        Self { file, end, position, window: Bytes::new(), window_at: position, window_len, reads: Reads::Blocking }
+    }
+
+    pub(super) fn with(self, reads: Reads) -> Self {
+        Self { reads, ..self }
     }
 
     /// Returns the byte position in the segment file at which the next batch starts.
@@ -104,7 +117,11 @@ impl Scan {
         let from = (self.position - self.window_at) as usize;
         if from.checked_add(len).is_none_or(|to| to > self.window.len()) {
             let left = usize::try_from(self.end - self.position).unwrap_or(usize::MAX);
-            self.window = disk.read_at(self.file, self.position, len.max(self.window_len).min(left))?;
+            let window_len = len.max(self.window_len).min(left);
+            self.window = match self.reads {
+                Reads::Blocking => disk.read_at(self.file, self.position, window_len)?,
+                Reads::Cached => disk.read_cached(self.file, self.position, window_len)?,
+            };
             self.window_at = self.position;
             if self.window.len() < len {
                 return Err(ScanError::Batch(BatchError::Incomplete { have: self.window.len(), need: len }));

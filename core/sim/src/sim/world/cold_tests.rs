@@ -1,4 +1,4 @@
-//! Takes a broker out of a world, and sends it requests while its page cache is empty.
+//! Takes a broker out of a world, and lets it work while its page cache is empty.
 
 use std::cell::Cell;
 
@@ -6,7 +6,7 @@ use bytes::Bytes;
 use lab_common::id::{ConnId, NodeId, Token};
 use lab_protocol::wire::{
     api::Request,
-    batch::BatchBuilder,
+    batch::{BatchBuilder, Codecs},
     error::ErrorCode,
     fetch::{FetchPartition, FetchRequest, FetchTopic},
     find_coordinator::FindCoordinatorRequest,
@@ -17,7 +17,12 @@ use lab_protocol::wire::{
     share_fetch::{self, ShareFetchRequest},
     share_group_heartbeat::ShareGroupHeartbeatRequest,
 };
-use lab_runtime::machine::{Ctx, Input, Now, Output, Part};
+use lab_runtime::{
+    job::run_job,
+    machine::{Ctx, Input, Machine, Now, Output, Part},
+    trace::EventKind,
+    view::Action,
+};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, MemDisk};
 
 use crate::{
@@ -97,35 +102,45 @@ struct Bench {
     now: Now,
     conn: ConnId,
     producer: ConnId,
-    load: Option<(Token, Vec<FileSlice>)>,
+    loads: Vec<(Token, Vec<FileSlice>)>,
     response: Option<Vec<Part>>,
+    /// The results of jobs and syncs, which the broker has not received yet.
+    results: Vec<Input>,
+    events: Vec<EventKind>,
+}
+
+/// Starts one broker with a topic that has `configs`, and a share group.
+fn start(configs: &[(&str, &str)]) -> World {
+    let mut scenario = Scenario::cluster("cold", 1, 1);
+    let configs = configs.iter().map(|&(key, value)| (key.into(), value.into())).collect();
+    scenario.topics.push(TopicSpec { name: TOPIC.into(), partitions: 1, replication_factor: 1, configs });
+    let mut world = World::recorded(scenario, 1);
+    world.set_checking(false);
+    world.run_for(8000);
+
+    let find = FindCoordinatorRequest { key: GROUP.into(), ..Default::default() };
+    let join = ShareGroupHeartbeatRequest {
+        group_id: GROUP.into(),
+        member_id: MEMBER.into(),
+        subscribed_topic_names: Some(vec![TOPIC.into()]),
+        ..Default::default()
+    };
+    for request in [encode(2, &find), encode(1, &join)] {
+        world.request(BROKER, request, 1000);
+        world.run_for(4000);
+    }
+    world
+}
+
+fn node(world: &World) -> &Node {
+    world.nodes.iter().find(|node| node.id == BROKER).unwrap()
 }
 
 impl Bench {
     /// Returns a broker with a share session on a log that has several pages in each index, and more batches than its tail.
     fn new() -> Self {
-        let mut scenario = Scenario::cluster("cold", 1, 1);
-        let configs = vec![("index.interval.bytes".into(), "1".into()), ("retention.ms".into(), "-1".into())];
-        scenario.topics.push(TopicSpec { name: TOPIC.into(), partitions: 1, replication_factor: 1, configs });
-        let mut world = World::recorded(scenario, 1);
-        world.set_tracing(false);
-        world.set_checking(false);
-        world.run_for(8000);
-
-        let find = FindCoordinatorRequest { key: GROUP.into(), ..Default::default() };
-        let join = ShareGroupHeartbeatRequest {
-            group_id: GROUP.into(),
-            member_id: MEMBER.into(),
-            subscribed_topic_names: Some(vec![TOPIC.into()]),
-            ..Default::default()
-        };
-        for request in [encode(2, &find), encode(1, &join)] {
-            world.request(BROKER, request, 1000);
-            world.run_for(4000);
-        }
-
-        let node = |world: &World| world.nodes.iter().find(|node| node.id == BROKER).unwrap().clone();
-        let Some(Process::Broker(broker)) = node(&world).process else { panic!("the broker runs") };
+        let mut world = start(&[("index.interval.bytes", "1"), ("retention.ms", "-1")]);
+        let Some(Process::Broker(broker)) = &node(&world).process else { panic!("the broker runs") };
         let topic_id = broker.image().topic_id(TOPIC).unwrap();
         let topics = vec![share_fetch::FetchTopic { topic_id, partitions: vec![Default::default()] }];
         let conn = world.connect_as("User:ANONYMOUS", BROKER).unwrap();
@@ -136,9 +151,22 @@ impl Bench {
             world.request_on(BROKER, producer, produce(timestamp), 1000);
         }
 
-        let node = node(&world);
-        let disk = ColdDisk { disk: node.disk.clone(), ..ColdDisk::default() };
-        Self { node, disk, now: Now { mono: world.now(), wall_ms: 0 }, conn, producer, load: None, response: None }
+        Self { conn, producer, ..Self::of(&world) }
+    }
+
+    fn of(world: &World) -> Self {
+        let node = node(world).clone();
+        Self {
+            disk: ColdDisk { disk: node.disk.clone(), ..ColdDisk::default() },
+            node,
+            now: Now { mono: world.now(), wall_ms: 0 },
+            conn: ConnId(0),
+            producer: ConnId(0),
+            loads: Vec::new(),
+            response: None,
+            results: Vec::new(),
+            events: Vec::new(),
+        }
     }
 
     fn handle(&mut self, input: Input) {
@@ -146,7 +174,12 @@ impl Bench {
         recorder.handle(process, &mut Ctx { now: self.now, disk: &mut self.disk, out }, input);
         for output in out.drain() {
             match output {
-                Output::Load { token, slices } => assert_eq!(self.load.replace((token, slices)), None),
+                Output::Load { token, slices } => self.loads.push((token, slices)),
+                Output::Sync { token, .. } => self.results.push(Input::Synced { token, result: Ok(()) }),
+                Output::Job { token, job } => {
+                    self.results.push(Input::JobDone { token, result: run_job(job, Codecs::PORTABLE) });
+                }
+                Output::Trace { kind, .. } => self.events.push(*kind),
                 Output::Send { conn, parts, .. } if conn == self.conn => assert_eq!(self.response.replace(parts), None),
                 _ => {}
             }
@@ -167,8 +200,8 @@ impl Bench {
     }
 
     fn complete_loads(&mut self, result: &DiskResult<()>, keeps_pages: bool) {
-        assert!(self.load.is_some(), "the request has missed the page cache");
-        while let Some((token, slices)) = self.load.take() {
+        assert!(!self.loads.is_empty(), "a read has missed the page cache");
+        while let Some((token, slices)) = self.loads.pop() {
             assert_eq!(self.response, None);
             let results = vec![result.clone(); slices.len()];
             if keeps_pages {
@@ -185,7 +218,7 @@ fn encode<R: Request>(version: i16, request: &R) -> Bytes {
 
 fn produce(timestamp: i64) -> Bytes {
     let mut batch = BatchBuilder::new();
-    batch.push(timestamp, None, Some(b"value"), &[]);
+    batch.push(timestamp, Some(b"key"), Some(b"value"), &[]);
     let partition_data = vec![PartitionProduceData { index: 0, records: batch.build().into() }];
     let topic_data = vec![TopicProduceData { name: TOPIC.into(), partition_data, ..Default::default() }];
     encode(9, &ProduceRequest { acks: 1, topic_data, ..Default::default() })
@@ -263,4 +296,54 @@ fn a_search_that_misses_the_page_cache_waits_for_a_load() {
     assert_eq!(waiting.response, bench.after(&fetch(0, 1), true).response);
 
     Recording::open(waiting.node.recorder.unwrap().into_sink()).unwrap().replay().unwrap();
+}
+
+#[test]
+fn a_compaction_that_misses_the_page_cache_waits_for_a_load() {
+    let mut world = start(&[("cleanup.policy", "compact"), ("segment.ms", "1"), ("min.cleanable.dirty.ratio", "0")]);
+    for timestamp in 0..3 {
+        world.request(BROKER, produce(timestamp * 100), 1000);
+    }
+
+    let mut bench = Bench::of(&world);
+    bench.now.wall_ms = i64::MAX / 2;
+    bench.wait(15_000);
+    let mut loads = 0;
+    while !bench.loads.is_empty() || !bench.results.is_empty() {
+        match bench.results.pop() {
+            Some(result) => bench.handle(result),
+            None => {
+                bench.complete_loads(&Ok(()), false);
+                loads += 1;
+            }
+        }
+    }
+
+    assert!(loads >= 2, "the map and the copy each wait");
+    assert!(bench.events.iter().any(|event| matches!(event, EventKind::LogCleaned { records: 2, removed: 1, .. })));
+}
+
+#[test]
+fn a_loading_coordinator_that_misses_the_page_cache_waits_for_a_load() {
+    let has_group = |event: &EventKind| matches!(event, EventKind::CoordinatorLoaded { groups: 1, .. });
+    let mut world = start(&[]);
+    world.act(&Action::Stop { node: BROKER }).unwrap();
+    world.run_for(5000);
+    world.act(&Action::Start { node: BROKER }).unwrap();
+
+    // The copy of the broker is from just before the input that makes it the group's coordinator.
+    let seen = world.events.len();
+    let mut bench = Bench::of(&world);
+    while !world.events.since(seen).any(|event| has_group(&event.kind)) {
+        bench = Bench::of(&world);
+        assert!(world.step());
+    }
+    bench.now.mono = world.now();
+    bench.handle(Recording::open(node(&world).recorder.clone().unwrap().into_sink()).unwrap().last_input().unwrap());
+    bench.wait(0);
+
+    assert!(!bench.events.iter().any(has_group));
+    assert!(bench.node.process.as_ref().unwrap().deadline() > Some(bench.now.mono), "the broker sleeps meanwhile");
+    bench.complete_loads(&Ok(()), true);
+    assert!(bench.events.iter().any(has_group));
 }

@@ -5,7 +5,7 @@ use lab_common::{bug, sorted::SortedMap};
 use lab_protocol::wire::batch::{Batch, BatchHeader, batches};
 
 use super::{
-    read,
+    Reads, read,
     swap::{CLEANED, Source},
     transactions::CleanedTransactions,
     work::ClassifiedBatch,
@@ -46,6 +46,11 @@ impl SegmentCopy {
         })
     }
 
+    /// Returns the segment and the position of the next batch to read.
+    pub(super) fn cursor(&self) -> Option<(&Source, u64)> {
+        Some((self.sources.get(self.at)?, self.position))
+    }
+
     /// Reads the next batches to compact, each flagged with what compaction must keep. Returns `None` once all segments
     /// are read.
     ///
@@ -54,11 +59,12 @@ impl SegmentCopy {
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
+        reads: Reads,
         transactions: &mut CleanedTransactions,
         (cleaned_to, now_ms): (i64, i64),
     ) -> DiskResult<Option<Vec<ClassifiedBatch>>> {
         while let Some(source) = self.sources.get(self.at) {
-            let batches = read(source, &mut self.position, disk)?;
+            let batches = read(source, &mut self.position, disk, reads)?;
             if !batches.is_empty() {
                 let mut judged = Vec::with_capacity(batches.len());
                 for batch in batches {

@@ -37,11 +37,12 @@ use self::{
     transactions::CleanedTransactions,
     work::{Filter, Filtered, Work, WorkResult, add_keys},
 };
+pub use super::scan::Reads;
 use super::{
     partition_log::Log,
     scan::{LARGE_WINDOW, Scan},
 };
-use crate::disk::{Disk, DiskError, DiskResult, SyncTarget};
+use crate::disk::{Disk, DiskError, DiskResult, FileSlice, SyncTarget};
 
 /// The number of bytes of a segment that the log cleaner processes in one step, before it lets other work run. A step
 /// always processes at least one batch.
@@ -127,6 +128,11 @@ impl Cleaning {
     /// Advances the compaction pass by one step, and returns what the caller must do next: run a job, sync files, or
     /// stop. If an error leaves temporary files behind, the next startup deletes them or completes the segment swap.
     pub fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
+        self.step_with(log, disk, Reads::Blocking)
+    }
+
+    /// Like [`Self::step`]. After [`DiskError::NotCached`], load [`Self::next_read`] and repeat the step.
+    pub fn step_with(&mut self, log: &mut Log, disk: &mut dyn Disk, reads: Reads) -> DiskResult<Step> {
         if !self.is_valid_for(log) {
             self.abort(log, disk)?;
             return Ok(Step::GivenUp);
@@ -137,7 +143,8 @@ impl Cleaning {
                 break;
             };
             let from = self.cleaned.from;
-            let batches = read_keys(source, &mut self.position, &mut self.transactions, disk, from)?;
+            let batches = read(source, &mut self.position, disk, reads)?;
+            let batches = with_keys(batches, &mut self.transactions, from);
             if !batches.is_empty() {
                 return Ok(Step::Work(match self.receives_keys {
                     true => Work::FindKeys { batches, from },
@@ -156,7 +163,7 @@ impl Cleaning {
                 let map = Arc::clone(&self.map);
                 let now_ms = self.now_ms;
                 let round = (self.cleanable.first_uncleanable_offset, now_ms);
-                let Some(batches) = copying.next(disk, &mut self.transactions, round)? else {
+                let Some(batches) = copying.next(disk, reads, &mut self.transactions, round)? else {
                     return Ok(Step::Sync(copying.finish(disk)?));
                 };
                 let delete_retention_ms = i64::try_from(log.config.delete_retention_ms).unwrap_or(i64::MAX);
@@ -173,6 +180,17 @@ impl Cleaning {
         }
         log.cleaned_to = Some(self.cleaned.to);
         Ok(Step::Done)
+    }
+
+    /// Returns the part of a segment that the next step reads.
+    pub fn next_read(&self, disk: &dyn Disk) -> Option<FileSlice> {
+        let (source, position) = match &self.copying {
+            Some(copying) => copying.cursor()?,
+            None => (self.unread.front()?, self.position),
+        };
+        // The batch that completes a step can begin another window.
+        let len = (STEP_BYTES + LARGE_WINDOW) as u32;
+        Some(FileSlice { file: source.file, generation: disk.generation(source.file), position, len })
     }
 
     /// Applies the result of the job that the last `Step::Work` requested. Keys that it found go into the key-to-offset
@@ -247,20 +265,11 @@ impl Cleaning {
     }
 }
 
-/// Reads the next batches of the segment `source`, for a job that hashes their keys. Returns none at the end
-/// of the segment.
-///
-/// Reading starts at byte `position`, which this function advances. The job skips transaction markers, aborted batches,
-/// and records before offset `from`.
-fn read_keys(
-    source: &Source,
-    position: &mut u64,
-    transactions: &mut CleanedTransactions,
-    disk: &dyn Disk,
-    from: i64,
-) -> DiskResult<Vec<(i64, Option<Batch>)>> {
+/// Returns the last offset of each of the batches that were `read`, with the batch if a job must hash its keys. That
+/// excludes transaction markers, aborted batches, and those before offset `from`.
+fn with_keys(read: Vec<Batch>, transactions: &mut CleanedTransactions, from: i64) -> Vec<(i64, Option<Batch>)> {
     let mut batches = Vec::new();
-    for batch in read(source, position, disk)? {
+    for batch in read {
         let header = batch.header;
         let last_offset = batch.header.last_offset();
         if header.is_control() {
@@ -272,15 +281,15 @@ fn read_keys(
         let counts = (!is_aborted || bug!(AbortedValueCounts)) && last_offset >= from;
         batches.push((last_offset, counts.then_some(batch)));
     }
-    Ok(batches)
+    batches
 }
 
 /// Reads about one megabyte of batches from segment `source`, starting at the byte `position`, and advances `position`
 /// past them. Returns at least one batch unless the segment is exhausted.
-fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<Batch>> {
+fn read(source: &Source, position: &mut u64, disk: &dyn Disk, reads: Reads) -> DiskResult<Vec<Batch>> {
     let mut batches = Vec::new();
     let mut bytes = 0;
-    let mut scan = Scan::new(source.file, *position, source.size, LARGE_WINDOW);
+    let mut scan = Scan::new(source.file, *position, source.size, LARGE_WINDOW).with(reads);
     while bytes < STEP_BYTES {
         let Some((_, batch)) = scan.batch(disk).map_err(|error| error.into_disk_error("a segment being compacted"))?
         else {

@@ -66,7 +66,12 @@ impl OffsetMap {
 
     /// Moves the keys to the returned map, and leaves this one empty.
     pub(super) fn take(&mut self) -> Self {
-        Self { slots: take(&mut self.slots), keys: take(&mut self.keys), superseded: take(&mut self.superseded), ..*self }
+        Self {
+            slots: take(&mut self.slots),
+            keys: take(&mut self.keys),
+            superseded: take(&mut self.superseded),
+            ..*self
+        }
     }
 
     /// Records the latest offset of `key` and returns `true`. If the map is full, changes nothing and returns `false`,
