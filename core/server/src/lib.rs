@@ -21,3 +21,4 @@ pub mod transaction;
 mod authorizer;
 mod deprecated;
 mod quota;
+mod waiters;

@@ -140,14 +140,13 @@ impl Raft {
             Role::Follower { .. } if self.shutdown.is_some() && self.is_voter => Time::MAX,
             _ => self.role.deadline(self.now),
         };
-        let parked = self.parked.iter().map(|fetch| fetch.deadline);
         let deliver = self.has_more_to_deliver.then_some(self.now);
         let shutdown = self.shutdown.filter(|_| !self.shutdown_complete);
         let change = self.change.as_ref().map(|change| change.deadline);
         [Some(role), self.store.deadline(), self.requests_deadline(), deliver, shutdown, change]
             .into_iter()
             .flatten()
-            .chain(parked)
+            .chain(self.parked.deadline())
             .filter(|at| *at != Time::MAX)
             .min()
     }

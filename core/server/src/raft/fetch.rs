@@ -14,25 +14,29 @@ use lab_protocol::wire::{
     },
     records::Records,
 };
-use lab_runtime::{
-    machine::{Ctx, Time},
-    reply::Reply,
-};
+use lab_runtime::{machine::Ctx, reply::Reply};
 
 use super::{Raft, Role, quorum_state_file::ReplicaKey, respond::TOPIC};
+use crate::waiters::Waiter;
 
 /// The maximum number of record bytes in one Fetch response for the metadata log, even if the request allows more
 /// (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 pub(super) const FETCH_MAX_BYTES: i32 = 8 << 20;
 
 /// A Fetch request for the metadata log that the leader is holding until there are new records, the high watermark
-/// advances, or `deadline` passes.
+/// advances, or its deadline passes.
 #[derive(Clone, Debug)]
 pub(super) struct ParkedFetch {
-    pub(super) to: Reply,
+    to: Reply,
     params: FetchParams,
-    pub(super) deadline: Time,
     cause: Option<EventId>,
+}
+
+/// An offset that a delayed fetch has seen. The fetch completes when the leader's is higher.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Seen {
+    LogEnd(i64),
+    HighWatermark(i64),
 }
 
 /// The fields of a Fetch request for the metadata log that the leader needs to build the response.
@@ -99,7 +103,9 @@ impl Raft {
         } else {
             let deadline = self.now.plus_ms(request.max_wait_ms as u64);
             to.park(ctx);
-            self.parked.push(ParkedFetch { to: to.clone(), params, deadline, cause: ctx.out.cause() });
+            let keys = vec![Seen::LogEnd(params.offset), Seen::HighWatermark(params.high_watermark)];
+            let request = ParkedFetch { to: to.clone(), params, cause: ctx.out.cause() };
+            self.parked.push(Waiter { conn: to.conn, deadline, keys, request });
         }
     }
 
@@ -184,19 +190,12 @@ impl Raft {
         if self.parked.is_empty() || !self.is_leader() {
             return;
         }
-        let known = self.leader_high_watermark();
-        let end_offset = self.log.end_offset();
-        let is_due = |fetch: &ParkedFetch| {
-            fetch.deadline <= self.now || fetch.params.offset < end_offset || known > fetch.params.high_watermark
-        };
-        if !self.parked.iter().any(is_due) {
-            return;
-        }
-        let (due, waiting) = std::mem::take(&mut self.parked).into_iter().partition::<Vec<_>, _>(is_due);
-        self.parked = waiting;
+        self.parked.wake_range(Seen::LogEnd(i64::MIN)..Seen::LogEnd(self.log.end_offset()));
+        self.parked.wake_range(Seen::HighWatermark(i64::MIN)..Seen::HighWatermark(self.leader_high_watermark()));
+
         let cause = ctx.out.cause();
-        for fetch in due {
-            if fetch.deadline <= self.now {
+        for (_, Waiter { deadline, request: fetch, .. }) in self.parked.take_due(self.now) {
+            if deadline <= self.now {
                 ctx.out.because(fetch.cause);
             }
             let response = self.try_fetch(ctx, fetch.params);
@@ -207,7 +206,8 @@ impl Raft {
 
     /// Fails all delayed fetches after losing leadership, so that the replicas find the new leader.
     pub(super) fn reject_parked(&mut self, ctx: &mut Ctx<'_>) {
-        for fetch in std::mem::take(&mut self.parked) {
+        self.parked.wake_all();
+        for (_, Waiter { request: fetch, .. }) in self.parked.take_due(self.now) {
             let error = self.check_leader(fetch.params.current_leader_epoch).err();
             let response = self.fetch_partition(error.unwrap_or(ErrorCode::NotLeaderOrFollower));
             self.complete(ctx, &fetch, response);

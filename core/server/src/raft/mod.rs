@@ -48,7 +48,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 pub use event::{NotLeader, RaftEvent};
-use fetch::ParkedFetch;
+use fetch::{ParkedFetch, Seen};
 use follower::SnapshotDownload;
 use lab_common::{
     id::{ConnId, Endpoint, NodeId, Token, TopicPartition},
@@ -79,7 +79,7 @@ pub use view::RaftView;
 use voters::VoterHistory;
 pub use voters::{DYNAMIC_KRAFT_VERSION, VoterNode};
 
-use crate::node::StartError;
+use crate::{node::StartError, waiters::Waiters};
 
 /// One replica of the metadata quorum: a voter or an observer.
 #[derive(Clone, Debug)]
@@ -117,7 +117,7 @@ pub struct Raft {
     /// below -1.
     peers: SortedMap<NodeId, Peer>,
     network: NetworkClient<InFlight>,
-    parked: Vec<ParkedFetch>,
+    parked: Waiters<Seen, ParkedFetch>,
     held: Vec<HeldResponse>,
     download: Option<SnapshotDownload>,
 

@@ -159,7 +159,7 @@ impl Raft {
         self.now = ctx.now.mono;
         self.network.handle(ctx, input);
         if let Input::Closed { conn } = input {
-            self.parked.retain(|fetch| fetch.to.conn != *conn);
+            self.parked.cancel(*conn);
             self.held.retain(|held| held.to.conn != *conn);
         }
         self.take_network_events(ctx);

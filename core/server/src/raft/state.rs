@@ -20,7 +20,7 @@ use lab_runtime::{
 };
 
 use super::{ElectionState, Raft, RaftEvent, VoterHistory, leader::Leader, quorum_state_file::ReplicaKey};
-use crate::node::StartError;
+use crate::{node::StartError, waiters::Waiters};
 
 /// A replica's role in the current epoch, with its volatile state. The durable epoch, leader and vote are in
 /// [`ElectionState`].
@@ -138,7 +138,7 @@ impl Raft {
             high_watermark: None,
             peers: super::requests::peers(config),
             network: super::requests::network(config),
-            parked: Vec::new(),
+            parked: Waiters::default(),
             held: Vec::new(),
             download: None,
             change: None,

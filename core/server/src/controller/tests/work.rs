@@ -15,6 +15,7 @@ use lab_protocol::{
         incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
     },
 };
+use lab_runtime::machine::Input;
 
 use super::{
     Bench, heartbeat,
@@ -70,18 +71,45 @@ fn a_request_about_the_acls_of_one_resource_visits_no_other() {
     assert_eq!(large, small);
 }
 
+/// Returns an observer's fetch at the end of the metadata log.
+fn fetch_at_end(bench: &Bench, replica_id: i32) -> FetchRequest {
+    let partition = FetchPartition {
+        current_leader_epoch: bench.controller.committed_epoch,
+        last_fetched_epoch: bench.controller.committed_epoch,
+        fetch_offset: bench.controller.raft.log_end_offset(),
+        ..Default::default()
+    };
+    let topic = FetchTopic { topic_id: Uuid::METADATA_TOPIC, partitions: vec![partition], ..Default::default() };
+    FetchRequest { replica_id, topics: vec![topic], max_bytes: 1, ..Default::default() }
+}
+
+#[test]
+fn an_input_visits_no_delayed_fetch_that_it_does_not_complete() {
+    let park = |bench: &mut Bench, replica_id, max_wait_ms| {
+        let conn = bench.connect();
+        bench.send(conn, 13, &FetchRequest { max_wait_ms, ..fetch_at_end(bench, replica_id) });
+        conn
+    };
+    let [small, large] = [5, 50].map(|observers| {
+        let mut bench = with_broker();
+        let conns: Vec<_> = (0..observers).map(|id| park(&mut bench, id, 60_000)).collect();
+        assert!(bench.sent.is_empty());
+
+        let timing_out = measure(|| {
+            park(&mut bench, 1, 1);
+            bench.wait_ms(1);
+        });
+        let closing = measure(|| bench.handle(Input::Closed { conn: conns[0] }));
+        assert!(bench.sent.pop_front().is_some() && bench.sent.is_empty());
+        [timing_out, closing]
+    });
+    assert_eq!(large, small);
+}
+
 #[test]
 fn the_fetch_of_an_observer_visits_no_other() {
     let fetch = |bench: &mut Bench, replica_id| {
-        let partition = FetchPartition {
-            current_leader_epoch: bench.controller.committed_epoch,
-            last_fetched_epoch: bench.controller.committed_epoch,
-            fetch_offset: bench.controller.raft.log_end_offset(),
-            ..Default::default()
-        };
-        let topic = FetchTopic { topic_id: Uuid::METADATA_TOPIC, partitions: vec![partition], ..Default::default() };
-        let response = bench
-            .call_version(13, &FetchRequest { replica_id, topics: vec![topic], max_bytes: 1, ..Default::default() });
+        let response = bench.call_version(13, &fetch_at_end(bench, replica_id));
         assert_eq!(response.responses[0].partitions[0].error_code, 0);
     };
     let [small, large] = [5, 50].map(|observers| {
