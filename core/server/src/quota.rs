@@ -9,8 +9,7 @@
 //! closes it within a second (KIP-612). As in Kafka, this applies to every listener, so a default for all addresses
 //! also limits connections between nodes. Unlike in Kafka, a TLS handshake completes before the quota is checked.
 
-use std::sync::Arc;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::{
     config::NodeConfig,
     wire::{api::ApiKey, error::ErrorCode},
@@ -24,46 +23,80 @@ use lab_runtime::{
 
 use crate::metadata::{
     image::MetadataImage,
-    quotas::{EntityType, QuotaEntity, Quotas},
+    quotas::{EntityType, QuotaEntity},
 };
 
-/// The quotas with which a node's managers were last configured.
+/// The quotas that may have changed since a node's managers were last configured.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct AppliedQuotas(Arc<Quotas>);
-
-impl AppliedQuotas {
-    /// Takes over the quotas of `image`, and returns whether they may differ from the previous ones.
-    pub(crate) fn update(&mut self, image: &MetadataImage) -> bool {
-        // The image copies its quotas before it changes them, because they are shared with this value.
-        let is_new = !Arc::ptr_eq(&self.0, image.shared_quotas());
-        if is_new {
-            self.0 = Arc::clone(image.shared_quotas());
-        }
-        is_new
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Gives `manager` the limits of the quota `key`, such as `producer_byte_rate`.
-    pub(crate) fn configure(&self, manager: &mut QuotaManager, key: &str, config: &NodeConfig) {
-        let prefix = if key == "controller_mutation_rate" { "controller." } else { "" };
-        let limits = self.0.iter().filter_map(|(entity, values)| {
-            let limit = f64::from_bits(*values.get(key)?);
-            Some((name(entity, EntityType::User), name(entity, EntityType::ClientId), limit))
-        });
-        manager.configure(window(prefix, config), limits);
-    }
+pub(crate) enum QuotaChanges {
+    /// At the start, and after a snapshot.
+    #[default]
+    All,
+    Of(SortedSet<QuotaEntity>),
 }
 
-/// Gives `conns` the `connection_creation_rate` of each IP address in `image` (KIP-612).
-pub(crate) fn configure_ip_quotas<C: Default>(conns: &mut Connections<C>, image: &MetadataImage, config: &NodeConfig) {
-    let limits = image.quotas().iter().filter_map(|(entity, values)| {
-        let limit = f64::from_bits(*values.get("connection_creation_rate")?);
-        Some((entity.0.get(&EntityType::Ip)?.as_deref(), limit as u64))
-    });
-    conns.set_ip_quotas(window("", config), &limits.collect::<Vec<_>>());
+impl QuotaChanges {
+    /// Notes that a quota of `entity` has changed in `image`.
+    pub(crate) fn add(&mut self, entity: QuotaEntity, image: &MetadataImage) {
+        let Self::Of(entities) = self else { return };
+        entities.insert(entity);
+        // A standby controller never takes its changes, and must not collect every entity that was ever removed.
+        if entities.len() > image.quotas().len() {
+            *self = Self::All;
+        }
+    }
+
+    /// Returns the changes since the last call, if there are any.
+    pub(crate) fn take(&mut self) -> Option<Self> {
+        match self {
+            Self::Of(entities) if entities.is_empty() => None,
+            Self::All | Self::Of(_) => Some(std::mem::replace(self, Self::Of(SortedSet::new()))),
+        }
+    }
+
+    /// Gives `manager` the changed limits of the quota `key`, such as `producer_byte_rate`.
+    pub(crate) fn configure(&self, manager: &mut QuotaManager, key: &str, image: &MetadataImage, config: &NodeConfig) {
+        let Self::Of(entities) = self else {
+            let prefix = if key == "controller_mutation_rate" { "controller." } else { "" };
+            let limits = image.quotas().iter().filter_map(|(entity, values)| {
+                let limit = f64::from_bits(*values.get(key)?);
+                Some((name(entity, EntityType::User), name(entity, EntityType::ClientId), limit))
+            });
+            return manager.configure(window(prefix, config), limits);
+        };
+
+        // Removals come last, because a manager that is left without limits drops the usage that it has measured.
+        for is_set in [true, false] {
+            for entity in entities {
+                let limit = image.quota(entity, key);
+                if limit.is_some() == is_set {
+                    manager.set_limit(name(entity, EntityType::User), name(entity, EntityType::ClientId), limit);
+                }
+            }
+        }
+    }
+
+    /// Gives `conns` the changed `connection_creation_rate` of each IP address (KIP-612).
+    pub(crate) fn configure_ips<C: Default>(
+        &self,
+        conns: &mut Connections<C>,
+        image: &MetadataImage,
+        config: &NodeConfig,
+    ) {
+        let entities: Vec<&QuotaEntity> = match self {
+            Self::All => {
+                conns.set_ip_quotas(window("", config), &[]);
+                image.quotas().keys().collect()
+            }
+            Self::Of(entities) => entities.iter().collect(),
+        };
+        for entity in entities {
+            if let Some(host) = entity.0.get(&EntityType::Ip) {
+                let limit = image.quota(entity, "connection_creation_rate");
+                conns.set_ip_quota(host.as_deref(), limit.map(|limit| limit as u64));
+            }
+        }
+    }
 }
 
 fn window(prefix: &str, config: &NodeConfig) -> Window {
@@ -85,7 +118,7 @@ fn name(entity: &QuotaEntity, kind: EntityType) -> Name<'_> {
 /// The controller's quota on partitions created and deleted.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MutationQuota {
-    applied: AppliedQuotas,
+    pub changes: QuotaChanges,
     manager: QuotaManager,
     /// The request being decided, if a quota may apply to it.
     request: Option<Reply>,
@@ -95,8 +128,8 @@ pub(crate) struct MutationQuota {
 impl MutationQuota {
     /// Begins to charge `request`. Returns whether any client has this quota.
     pub(crate) fn begin(&mut self, request: &Reply, image: &MetadataImage, config: &NodeConfig) -> bool {
-        if self.applied.update(image) {
-            self.applied.configure(&mut self.manager, "controller_mutation_rate", config);
+        if let Some(changes) = self.changes.take() {
+            changes.configure(&mut self.manager, "controller_mutation_rate", image, config);
         }
         self.request = self.manager.is_enabled().then(|| request.clone());
         self.throttle_ms = 0;

@@ -168,6 +168,11 @@ impl<C: Default> Connections<C> {
         self.quotas.set_ip_quotas(window, limits);
     }
 
+    /// Sets or removes one of the quotas of [`Self::set_ip_quotas`].
+    pub fn set_ip_quota(&mut self, host: Option<&str>, limit: Option<u64>) {
+        self.quotas.set_ip_quota(host, limit);
+    }
+
     /// Returns the connections that the caller must close to stay within `max.connections`, after the limit was lowered
     /// or the inter-broker listener exceeded it. The least recently used of the other listeners are chosen.
     #[must_use]

@@ -195,10 +195,17 @@ impl Quotas {
     }
 
     pub(super) fn set_ip_quotas(&mut self, window: Window, limits: &[(Option<&str>, u64)]) {
-        let named = limits.iter().filter_map(|&(host, limit)| Some(addresses(host?).map(move |ip| (ip, limit))));
-        self.ip.limits = named.flatten().collect();
-        self.ip.default = limits.iter().find(|(host, _)| host.is_none()).map(|(_, limit)| *limit);
-        self.ip.window = window;
+        self.ip.reset(window);
+        for &(host, limit) in limits {
+            self.set_ip_quota(host, Some(limit));
+        }
+    }
+
+    pub(super) fn set_ip_quota(&mut self, host: Option<&str>, limit: Option<u64>) {
+        match host {
+            Some(host) => addresses(host).for_each(|address| self.ip.set_limit(&address, host, limit)),
+            None => self.ip.default = limit,
+        }
     }
 
     /// Returns the earliest time at which `listener` can admit a connection, or `None` if another connection must close

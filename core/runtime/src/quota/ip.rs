@@ -1,8 +1,6 @@
 //! The quota `connection_creation_rate` of each IP address (KIP-612; Kafka:
 //! `ConnectionQuotas.recordIpConnectionMaybeThrottle`).
 
-use std::collections::BTreeMap;
-
 use lab_common::{bug, sorted::SortedMap};
 
 use super::{Window, meter::Meter};
@@ -11,9 +9,10 @@ use crate::machine::Time;
 /// The limits and the measured rates of new connections on one node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct IpQuotas {
-    pub(crate) window: Window,
-    /// Connections per second, by canonical address.
-    pub(crate) limits: BTreeMap<String, u64>,
+    window: Window,
+    /// Connections per second, by canonical address and then by the name in the quota. An address can have several
+    /// names, such as `localhost`, of which the last applies.
+    limits: SortedMap<String, SortedMap<String, u64>>,
     /// The limit of each other address.
     pub(crate) default: Option<u64>,
     meters: SortedMap<String, Meter>,
@@ -21,6 +20,25 @@ pub(crate) struct IpQuotas {
 }
 
 impl IpQuotas {
+    /// Removes all limits. Measured rates are kept.
+    pub(crate) fn reset(&mut self, window: Window) {
+        self.window = window;
+        self.limits.clear();
+        self.default = None;
+    }
+
+    /// Sets or removes the limit that the canonical `address` has under `name`.
+    pub(crate) fn set_limit(&mut self, address: &str, name: &str, limit: Option<u64>) {
+        let names = self.limits.entry(address.to_owned()).or_default();
+        match limit {
+            Some(limit) => names.insert(name.to_owned(), limit),
+            None => names.remove(name),
+        };
+        if names.is_empty() {
+            self.limits.remove(address);
+        }
+    }
+
     /// Counts a new connection from `host`. If that exceeds the host's quota, the connection does not count, and the
     /// result is the delay in milliseconds after which to close it. The delay is at most one sample.
     pub(crate) fn throttle(&mut self, host: &str, now: Time) -> Option<u64> {
@@ -29,7 +47,8 @@ impl IpQuotas {
             self.next_sweep_ms = now_ms + window.sample_ms;
             self.meters.retain(|_, meter| meter.expires_ms > now_ms);
         }
-        let limit = self.limits.get(host).copied().or(self.default)? as f64;
+        let own = self.limits.get(host).and_then(SortedMap::last_key_value).map(|(_, limit)| *limit);
+        let limit = own.or(self.default)? as f64;
         let meter = self.meters.entry(host.to_owned()).or_default();
         let delay_ms = meter.record(1.0, limit, window, now_ms);
         bug!(IpQuotaIgnored => delay_ms = 0);
@@ -47,7 +66,8 @@ mod tests {
 
     #[test]
     fn each_address_bursts_for_one_window_and_then_keeps_to_its_rate() {
-        let mut quotas = IpQuotas { default: Some(2), limits: [("b".into(), 1)].into(), ..IpQuotas::default() };
+        let mut quotas = IpQuotas { default: Some(2), ..IpQuotas::default() };
+        quotas.set_limit("b", "b", Some(1));
         let mut admitted = |host, ms| (0..100).filter(|_| quotas.throttle(host, Time::from_ms(ms)).is_none()).count();
         assert_eq!((admitted("a", 0), admitted("b", 0), admitted("c", 0)), (20, 10, 20));
         // Rejected attempts do not use up the quota.

@@ -43,7 +43,7 @@ pub enum Name<'a> {
 }
 
 /// Values by user or by client id.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 struct ByName<T> {
     named: SortedMap<String, T>,
     default: T,
@@ -56,6 +56,13 @@ impl<T: Default> ByName<T> {
             Name::Exactly(name) => self.named.entry(name.into()).or_default(),
             Name::Default => &mut self.default,
             Name::Absent => &mut self.absent,
+        }
+    }
+
+    fn remove(&mut self, name: Name<'_>) {
+        match name {
+            Name::Exactly(name) => drop(self.named.remove(name)),
+            Name::Default | Name::Absent => *self.entry(name) = T::default(),
         }
     }
 
@@ -85,6 +92,25 @@ impl QuotaManager {
             *self.limits.get_or_insert_default().entry(user).entry(client) = Some(limit);
         }
         if self.limits.is_none() {
+            self.meters.clear();
+        }
+    }
+
+    /// Sets or removes the limit of one entity. Measured usage is kept while any entity has a limit.
+    pub fn set_limit(&mut self, user: Name<'_>, client: Name<'_>, limit: Option<f64>) {
+        if let Some(limit) = limit.filter(|limit| *limit > 0.0) {
+            *self.limits.get_or_insert_default().entry(user).entry(client) = Some(limit);
+            return;
+        }
+
+        let Some(limits) = &mut self.limits else { return };
+        let by_client = limits.entry(user);
+        by_client.remove(client);
+        if *by_client == ByName::default() {
+            limits.remove(user);
+        }
+        if **limits == ByName::default() {
+            self.limits = None;
             self.meters.clear();
         }
     }

@@ -101,14 +101,14 @@ impl Broker {
 
     /// Passes the client quotas of the metadata to the quota managers, if they have changed.
     pub(super) fn apply_quotas(&mut self) {
-        if self.quotas.update(&self.image) {
-            let throttling = self.conns.throttling_mut();
-            throttling.enabled = !self.quotas.is_empty();
-            self.quotas.configure(&mut throttling.produce, "producer_byte_rate", &self.config);
-            self.quotas.configure(&mut throttling.request, "request_percentage", &self.config);
-            self.quotas.configure(&mut self.replicas.fetch_quota, "consumer_byte_rate", &self.config);
-            crate::quota::configure_ip_quotas(&mut self.conns, &self.image, &self.config);
-        }
+        let Some(changes) = self.quota_changes.take() else { return };
+        let Self { conns, replicas, image, config, .. } = self;
+        let throttling = conns.throttling_mut();
+        throttling.enabled = !image.quotas().is_empty();
+        changes.configure(&mut throttling.produce, "producer_byte_rate", image, config);
+        changes.configure(&mut throttling.request, "request_percentage", image, config);
+        changes.configure(&mut replicas.fetch_quota, "consumer_byte_rate", image, config);
+        changes.configure_ips(conns, image, config);
     }
 
     pub(super) fn remove_connection(&mut self, conn: ConnId) {

@@ -18,6 +18,7 @@ use crate::{
         image::{Change, MetadataImage, ResourceType},
         record::MetadataRecord,
     },
+    quota::QuotaChanges,
     raft::RaftEvent,
     replica::PartitionKey,
 };
@@ -83,7 +84,6 @@ impl Delta {
             Change::Nothing
             | Change::TopicCreated(_)
             | Change::Feature(_)
-            // `apply_quotas` notices changed quotas itself.
             | Change::Quota { .. }
             | Change::Acl { .. }
             | Change::ProducerIds => {}
@@ -155,6 +155,7 @@ impl Broker {
                     self.publish(ctx, &std::mem::take(&mut delta));
                     let old = std::mem::take(&mut self.image);
                     self.authorizer.acls_changed();
+                    self.quota_changes = QuotaChanges::All;
                     self.shares.reconfigured(None);
                     let mut ignored = Delta::default();
                     records.iter().for_each(|value| self.replay(end_offset - 1, value, &mut ignored));
@@ -179,6 +180,7 @@ impl Broker {
             .and_then(|record| self.image.apply(&record, offset).map_err(|error| error.to_string()));
         match applied {
             Ok(Change::Acl { .. }) => self.authorizer.acls_changed(),
+            Ok(Change::Quota { entity, .. }) => self.quota_changes.add(entity, &self.image),
             Ok(change) => {
                 if let Change::Config { resource, .. } = &change
                     && resource.kind == ResourceType::Group

@@ -110,7 +110,7 @@ use crate::{
         scram,
     },
     node::{StartError, check_formatted, read_bootstrap},
-    quota::MutationQuota,
+    quota::{MutationQuota, QuotaChanges},
     raft::{self, Raft, RaftEvent},
     security::{self, Authenticator, Verdict},
 };
@@ -178,6 +178,8 @@ pub struct Controller {
     snapshots: Snapshots,
     loggers: Loggers,
     mutations: MutationQuota,
+    /// The changes that `conns` has not been given yet.
+    quota_changes: QuotaChanges,
     /// The unclean leader elections that this process has run.
     unclean_elections: u64,
     shutting_down: bool,
@@ -213,6 +215,7 @@ impl Controller {
             snapshots: Snapshots::new(ctx.now.mono),
             loggers: Loggers::default(),
             mutations: MutationQuota::default(),
+            quota_changes: QuotaChanges::All,
             unclean_elections: 0,
             shutting_down: false,
             exited: false,
@@ -348,7 +351,9 @@ impl Controller {
     }
 
     fn apply_connection_limits(&mut self, ctx: &mut Ctx<'_>) {
-        crate::quota::configure_ip_quotas(&mut self.conns, &self.committed, &self.config);
+        if let Some(changes) = self.quota_changes.take() {
+            changes.configure_ips(&mut self.conns, &self.committed, &self.config);
+        }
         let layers = Layers::of(&self.committed, &self.config);
         for conn in self.conns.set_limits(Limits::read(Listener::Controller, |key| layers.value(key))) {
             self.close(ctx, conn);
@@ -537,6 +542,8 @@ impl Controller {
             RaftEvent::Snapshot { end_offset, epoch, records } => {
                 self.committed_epoch = epoch;
                 self.committed = MetadataImage::default();
+                self.quota_changes = QuotaChanges::All;
+                self.mutations.changes = QuotaChanges::All;
                 for value in &records {
                     self.replay(end_offset - 1, value);
                 }
@@ -554,6 +561,10 @@ impl Controller {
         let applied = MetadataRecord::decode(value)
             .map_err(|error| format!("metadata record {offset}: {error}"))
             .and_then(|record| self.committed.apply(&record, offset).map_err(|error| error.to_string()));
+        if let Ok(Change::Quota { entity, .. }) = &applied {
+            self.quota_changes.add(entity.clone(), &self.committed);
+            self.mutations.changes.add(entity.clone(), &self.committed);
+        }
         applied.map_err(|why| self.failure.get_or_insert(why)).ok()
     }
 }

@@ -323,10 +323,6 @@ impl MetadataImage {
         &self.quotas
     }
 
-    pub(crate) fn shared_quotas(&self) -> &Arc<Quotas> {
-        &self.quotas
-    }
-
     /// Returns the value of the quota `key`, such as `producer_byte_rate`, that is set on exactly this `entity`.
     /// Returns `None` if it is not set, even if a default quota would apply.
     pub fn quota(&self, entity: &QuotaEntity, key: &str) -> Option<f64> {
