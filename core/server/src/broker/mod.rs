@@ -160,7 +160,7 @@ pub struct Broker {
     /// Topics with an auto-creation request in flight.
     creating: SortedSet<String>,
     /// The CreateTopics responses that wait for their topics, or `None` if this broker holds none, as in Kafka.
-    held_responses: Option<Vec<new_topics::HeldResponse>>,
+    held_responses: Option<Box<new_topics::HeldResponses>>,
     shutdown: Option<Shutdown>,
 
     conns: Connections<Client>,

@@ -12,10 +12,16 @@ use lab_runtime::{
 };
 
 use super::{Broker, component::Component};
-use crate::metadata::image::MetadataImage;
+use crate::{
+    metadata::image::MetadataImage,
+    waiters::{Waiter, Waiters},
+};
 
 /// The longest wait for a topic, which another client may have deleted before this broker saw it.
 const MAX_WAIT_MS: u64 = 5000;
+
+/// Each response watches the names of its topics.
+pub(super) type HeldResponses = Waiters<String, HeldResponse>;
 
 #[derive(Clone, Debug)]
 pub(super) struct HeldResponse {
@@ -23,7 +29,6 @@ pub(super) struct HeldResponse {
     frame: Bytes,
     /// The name and ID of each topic. Responses before version 7 have no IDs.
     topics: Vec<(String, Uuid)>,
-    deadline: Time,
 }
 
 pub(super) struct NewTopicsComponent;
@@ -32,7 +37,7 @@ impl Broker {
     /// Makes this broker respond to CreateTopics only when it can serve the new topics.
     #[must_use]
     pub fn awaiting_new_topics(mut self) -> Self {
-        self.held_responses = Some(Vec::new());
+        self.held_responses = Some(Box::default());
         self
     }
 
@@ -41,9 +46,20 @@ impl Broker {
         if let Some(held) = &mut self.held_responses
             && let Some(topics) = created_topics(&reply, body, &frame)
         {
-            held.push(HeldResponse { reply, frame, topics, deadline: ctx.now.mono.plus_ms(MAX_WAIT_MS) });
+            let conn = reply.conn;
+            let keys = topics.iter().map(|(name, _)| name.clone()).collect();
+            let request = HeldResponse { reply, frame, topics };
+            let wait_ms = if request.is_loaded(&self.image) { 0 } else { MAX_WAIT_MS };
+            held.push(Waiter { conn, deadline: ctx.now.mono.plus_ms(wait_ms), keys, request });
         } else {
             self.conns.respond_with_frame(ctx, &reply, vec![Part::Bytes(frame)]);
+        }
+    }
+
+    /// Wakes the responses that wait for the topic `id`, which was just added to the image.
+    pub(super) fn topic_loaded(&mut self, id: Uuid) {
+        if let (Some(held), Some(topic)) = (&mut self.held_responses, self.image.topic_by_id(id)) {
+            held.wake(&topic.name);
         }
     }
 }
@@ -52,13 +68,18 @@ impl Component for NewTopicsComponent {
     fn poll(&self, broker: &mut Broker, ctx: &mut Ctx) {
         let Some(held) = &mut broker.held_responses else { return };
         let now = ctx.now.mono;
-        for due in held.extract_if(.., |it| it.deadline <= now || it.is_loaded(&broker.image)) {
-            broker.conns.respond_with_frame(ctx, &due.reply, vec![Part::Bytes(due.frame)]);
+        for (id, waiter) in held.take_due(now) {
+            if waiter.deadline <= now || waiter.request.is_loaded(&broker.image) {
+                let HeldResponse { reply, frame, .. } = waiter.request;
+                broker.conns.respond_with_frame(ctx, &reply, vec![Part::Bytes(frame)]);
+            } else {
+                held.put_back(id, waiter);
+            }
         }
     }
 
     fn deadline(&self, broker: &Broker) -> Option<Time> {
-        broker.held_responses.iter().flatten().map(|held| held.deadline).min()
+        broker.held_responses.as_ref()?.deadline()
     }
 }
 

@@ -174,7 +174,7 @@ impl Broker {
         self.maybe_snapshot(ctx);
     }
 
-    fn replay(&mut self, offset: i64, value: &Bytes, delta: &mut Delta) {
+    pub(super) fn replay(&mut self, offset: i64, value: &Bytes, delta: &mut Delta) {
         let applied = MetadataRecord::decode(value)
             .map_err(|error| error.to_string())
             .and_then(|record| self.image.apply(&record, offset).map_err(|error| error.to_string()));
@@ -182,6 +182,9 @@ impl Broker {
             Ok(Change::Acl { .. }) => self.authorizer.acls_changed(),
             Ok(Change::Quota { entity, .. }) => self.quota_changes.add(entity, &self.image),
             Ok(change) => {
+                if let Change::TopicCreated(id) = change {
+                    self.topic_loaded(id);
+                }
                 if let Change::Config { resource, .. } = &change
                     && resource.kind == ResourceType::Group
                 {

@@ -1,24 +1,31 @@
 //! Tests of a single broker with no controller or peers. Cluster tests are in `sim`.
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, Endpoint, NodeId, Uuid};
+use lab_common::{
+    id::{ConnId, Endpoint, NodeId, Uuid},
+    work,
+};
 use lab_protocol::{
     config::{NodeConfig, Voter},
     wire::{
         api::{ApiKey, Request},
         api_versions::{ApiVersionsRequest, ApiVersionsResponse},
-        create_topics::{CreatableTopic, CreateTopicsRequest},
+        create_topics::{CreatableTopic, CreatableTopicResult, CreateTopicsRequest, CreateTopicsResponse},
         error::ErrorCode,
         frame,
         metadata::MetadataRequest,
+        metadata_records::TopicRecord,
         produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
     },
 };
-use lab_runtime::machine::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Part, Time};
+use lab_runtime::{
+    machine::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Part, Time},
+    reply::Reply,
+};
 use lab_storage::disk::MemDisk;
 
-use super::Broker;
-use crate::node;
+use super::{Broker, observer::Delta};
+use crate::{metadata::record::MetadataRecord, node};
 
 const CONN: ConnId = ConnId(1);
 
@@ -213,4 +220,44 @@ fn ends_in_time_without_a_controller() {
     outputs.extend(bench.run_for(8000));
     assert_eq!(outputs.iter().filter(|o| **o == Output::Exit).count(), 1);
     assert_eq!(bench.broker.deadline(), None);
+}
+
+/// Sends a CreateTopics request on the new connection `conn`, and passes the broker the controller's response for the
+/// topic `name`.
+fn create_on(bench: &mut Bench, conn: ConnId, name: &str) {
+    let bytes = concat_parts(&frame::request_parts(7, 1, "bench", &create_topics()));
+    let (head, body) = frame::parse_request(&bytes).unwrap();
+    let listener = Some(Listener::Broker);
+    bench.handle(Input::Opened { conn, listener, peer: "[::1]:6".into(), principal: "User:ANONYMOUS".into() });
+    bench.handle(Input::Frame { conn, bytes, cause: None });
+
+    let reply = Reply::new(conn, head, String::new(), None);
+    let topics = vec![CreatableTopicResult { name: name.into(), ..Default::default() }];
+    let response = reply.frame::<CreateTopicsRequest>(&CreateTopicsResponse { topics, ..Default::default() });
+
+    let mut ctx = Ctx { now: Now::default(), disk: &mut bench.disk, out: &mut bench.out };
+    bench.broker.respond_to_forwarded(&mut ctx, reply, &body, concat_parts(&response));
+}
+
+#[test]
+fn a_new_topic_visits_only_the_response_that_waits_for_it() {
+    let receivers = |outputs: Vec<Output>| -> Vec<u64> {
+        outputs.iter().filter_map(|it| if let Output::Send { conn, .. } = it { Some(conn.0) } else { None }).collect()
+    };
+    let [small, large] = [5, 50].map(|topics| {
+        let mut bench = Bench::new();
+        bench.broker = bench.broker.awaiting_new_topics();
+        for number in 2..topics {
+            create_on(&mut bench, ConnId(number), &format!("t{number}"));
+        }
+
+        let record = MetadataRecord::from(TopicRecord { name: "t2".into(), topic_id: Uuid([3; 16]) }).encode();
+        let loading = work::measure(|| {
+            bench.broker.replay(0, &record, &mut Delta::default());
+            assert_eq!(receivers(bench.handle(Input::Wake)), [2]);
+        });
+        assert_eq!(receivers(bench.run_for(5000)), Vec::from_iter(3..topics), "the others time out");
+        loading
+    });
+    assert_eq!(large, small);
 }
