@@ -5,6 +5,8 @@
 mod cluster;
 #[path = "many/components.rs"]
 mod components;
+#[path = "many/remote.rs"]
+mod remote;
 #[path = "many/shares.rs"]
 mod shares;
 

@@ -6,7 +6,7 @@ use lab_common::{
     part::Part,
     work,
 };
-use lab_core::sim::{ExternalResponse, Scenario, World};
+use lab_core::sim::{ExternalResponse, Scenario, World, read_action};
 use lab_protocol::wire::{
     api::Request,
     batch::BatchBuilder,
@@ -44,6 +44,11 @@ impl Cluster {
         assert_eq!(response.topics[0].error_code, 0, "{response:?}");
         self.world.run_for(100);
         response.topics[0].topic_id
+    }
+
+    /// Performs a simulator action, such as `stop 2`.
+    pub(crate) fn act(&mut self, action: &str) {
+        self.world.act(&read_action(action).unwrap()).unwrap();
     }
 
     pub(crate) fn connect(&mut self) -> ConnId {

@@ -19,7 +19,10 @@ use lab_runtime::{
 use lab_storage::log::{LookupError, TimestampOffset};
 
 use super::{Broker, api::Api, dedup::Deduplicator};
-use crate::replica::{PartitionKey, loads::Attempt};
+use crate::{
+    replica::{PartitionKey, loads::Attempt},
+    waiters::Waiter,
+};
 
 const CONSUMER_REPLICA: i32 = -1;
 const DEBUGGING_REPLICA: i32 = -2;
@@ -27,8 +30,8 @@ const DEBUGGING_REPLICA: i32 = -2;
 /// A request whose lookups by time wait for the disk, or for remote storage (`DelayedRemoteListOffsets`, KIP-1075).
 #[derive(Clone, Debug)]
 pub(super) struct DelayedListOffsets {
-    pub reply: Reply,
-    pub deadline: Time,
+    reply: Reply,
+    deadline: Time,
     /// The replica ID, and whether the isolation level is `read_committed`.
     asker: (i32, bool),
     response: ListOffsetsResponse,
@@ -107,16 +110,19 @@ impl Broker {
     /// Repeats the delayed lookups if remote storage has responded, and responds to the requests that have timed out.
     pub(super) fn complete_remote_list_offsets(&mut self, ctx: &mut Ctx) {
         let Some(remote) = &mut self.remote else { return };
-        if std::mem::take(&mut remote.has_news) || remote.list_offsets.iter().any(|it| it.deadline <= ctx.now.mono) {
-            for delayed in std::mem::take(&mut remote.list_offsets) {
-                self.continue_list_offsets(ctx, delayed);
-            }
+        for (id, waiter) in remote.list_offsets.take_due(ctx.now.mono) {
+            self.attempt_list_offsets(ctx, waiter.request, Some(id));
         }
     }
 
     /// Performs the lookups of `request` that have no result yet, and responds unless some must wait. Those that are
     /// still waiting for remote storage at the deadline get REQUEST_TIMED_OUT.
-    pub(super) fn continue_list_offsets(&mut self, ctx: &mut Ctx, mut request: DelayedListOffsets) {
+    pub(super) fn continue_list_offsets(&mut self, ctx: &mut Ctx, request: DelayedListOffsets) {
+        self.attempt_list_offsets(ctx, request, None);
+    }
+
+    /// Like [`Self::continue_list_offsets`]. A request that has waited for remote storage keeps its position `id`.
+    fn attempt_list_offsets(&mut self, ctx: &mut Ctx, mut request: DelayedListOffsets, id: Option<u64>) {
         let version = request.reply.version;
         let conn = request.reply.conn;
         let attempt = self.replicas.loads.begin(conn);
@@ -144,12 +150,28 @@ impl Broker {
             self.loading_offsets.insert(conn, request);
             return;
         }
-        match &mut self.remote {
-            Some(remote) if !request.waiting.is_empty() && ctx.now.mono < request.deadline => {
-                remote.list_offsets.push(request)
-            }
-            _ => self.conns.respond::<ListOffsetsRequest>(ctx, &request.reply, &request.response),
+
+        let keys = self.awaited_reads(&request);
+        let must_wait = !request.waiting.is_empty() && ctx.now.mono < request.deadline;
+        let Some(remote) = self.remote.as_mut().filter(|_| must_wait) else {
+            return self.conns.respond::<ListOffsetsRequest>(ctx, &request.reply, &request.response);
+        };
+        let waiter = Waiter { conn, deadline: request.deadline, keys, request };
+        match id {
+            Some(id) => remote.list_offsets.put_back(id, waiter),
+            None => remote.list_offsets.push(waiter),
         }
+    }
+
+    /// Returns the partition of each waiting lookup, or `None` if its reads may not have started.
+    fn awaited_reads(&self, request: &DelayedListOffsets) -> Vec<Option<PartitionKey>> {
+        let awaited = |(topic, _, requested): &(usize, usize, ListOffsetsPartition)| {
+            let topic_id = self.image.topic_id(&request.response.topics[*topic].name)?;
+            let key = PartitionKey { topic_id, partition: requested.partition_index };
+            let cache = &self.replicas.remote.as_ref()?.cache;
+            (cache.can_load() && cache.loading_for(key) > 0).then_some(key)
+        };
+        request.waiting.iter().map(awaited).collect()
     }
 
     /// Looks up the offset for one partition entry (`requested`) of a ListOffsets request

@@ -10,7 +10,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use lab_common::{
     id::{Token, Uuid},
-    sorted::SortedMap,
+    sorted::{SortedMap, SortedSet},
 };
 use lab_runtime::{
     machine::{Ctx, Time},
@@ -47,11 +47,17 @@ type EntryId = (Uuid, u32);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ObjectCache {
     entries: SortedMap<EntryId, Entry>,
+    /// The entries that became `Usage::Consumed`. Some may have been used again or evicted since.
+    consumed: SortedSet<EntryId>,
+    /// The entries that arrived as `Usage::Ahead`, likewise.
+    ahead: SortedSet<EntryId>,
     bytes: usize,
     /// The reads in progress, oldest first.
     loading: Vec<(Token, Time, Missing)>,
     /// The reads that failed during the current input. The requests that wait for them fail, and later ones try again.
     failed: Vec<(Token, EntryId)>,
+    /// The reads that have ended, until the fetches that wait for them are checked.
+    pub ended: Vec<Token>,
     next_sweep: Time,
     /// Whether the last read failed or took longer than `slow_ms`, or one is taking that long now.
     pub is_degraded: bool,
@@ -249,7 +255,7 @@ impl ObjectCache {
             if let Some((token, _, loading)) = self.loading.iter_mut().find(|(.., other)| other.id == missing.id) {
                 loading.is_ahead = false;
                 tokens.push(*token);
-            } else if self.loading.len() < self.max_loading {
+            } else if self.can_load() {
                 tokens.push(self.request(ctx, missing));
             }
         }
@@ -269,8 +275,10 @@ impl ObjectCache {
             is_sequential |= entry.usage != Usage::Requested;
             entry.usage = if access.consumed.contains(id) { Usage::Consumed } else { Usage::Current };
         }
-        let consumed = self.entries.iter().filter(|(_, entry)| entry.usage == Usage::Consumed);
-        let mut consumed: Vec<(Time, EntryId)> = consumed.map(|(id, entry)| (entry.used, *id)).collect();
+
+        self.consumed.extend(&access.consumed);
+        self.consumed.retain(|id| self.entries.get(id).is_some_and(|entry| entry.usage == Usage::Consumed));
+        let mut consumed: Vec<(Time, EntryId)> = self.consumed.iter().map(|id| (self.entries[id].used, *id)).collect();
         consumed.sort_unstable();
         consumed.into_iter().rev().skip(CONSUMED_BLOCKS).for_each(|(_, id)| self.remove(id));
         if is_sequential {
@@ -279,8 +287,8 @@ impl ObjectCache {
     }
 
     fn read_ahead(&mut self, ctx: &mut Ctx, wanted: &[Missing]) {
-        let mut ahead = self.entries.values().filter(|entry| entry.usage == Usage::Ahead).count()
-            + self.loading.iter().filter(|(.., missing)| missing.is_ahead).count();
+        self.ahead.retain(|id| self.entries.get(id).is_some_and(|entry| entry.usage == Usage::Ahead));
+        let mut ahead = self.ahead.len() + self.loading.iter().filter(|(.., missing)| missing.is_ahead).count();
         // The reads that requests wait for must not queue behind these, nor be evicted by them.
         let max_loading = AHEAD_BLOCKS.min(self.max_loading / 2);
         let has_space = self.bytes + AHEAD_BLOCKS_TOTAL * BLOCK_BYTES as usize <= CACHE_BYTES;
@@ -314,6 +322,16 @@ impl ObjectCache {
         self.loading.iter().any(|(other, ..)| *other == token)
     }
 
+    /// Whether `remote.log.reader.max.pending.tasks` allows another read.
+    pub fn can_load(&self) -> bool {
+        self.loading.len() < self.max_loading
+    }
+
+    /// Returns the partition that `token` reads, if it is a read in progress.
+    pub fn partition_of(&self, token: Token) -> Option<PartitionKey> {
+        self.loading.iter().find(|(other, ..)| *other == token).map(|(.., missing)| missing.partition)
+    }
+
     pub fn loading_for(&self, key: PartitionKey) -> usize {
         self.loading.iter().filter(|(.., missing)| missing.partition == key).count()
     }
@@ -322,6 +340,7 @@ impl ObjectCache {
     pub fn complete(&mut self, now: Time, token: Token, result: RemoteResult) -> Option<(Missing, Option<String>)> {
         let at = self.loading.iter().position(|(other, ..)| *other == token)?;
         let (_, since, missing) = self.loading.remove(at);
+        self.ended.push(token);
         self.is_degraded = result.is_err() || now.ms_since(since) >= self.slow_ms;
         let bytes = match missing.check(result) {
             Ok(bytes) => bytes,
@@ -335,6 +354,9 @@ impl ObjectCache {
             && let Some((&oldest, _)) = self.entries.iter().min_by_key(|(_, entry)| entry.used)
         {
             self.remove(oldest);
+        }
+        if missing.is_ahead {
+            self.ahead.insert(missing.id);
         }
         let usage = if missing.is_ahead { Usage::Ahead } else { Usage::Requested };
         let waited = (!missing.is_ahead).then_some((since, now));

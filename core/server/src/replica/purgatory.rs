@@ -9,7 +9,7 @@
 //! `manager.rs` calls when a partition changes.
 
 use lab_common::{
-    id::{ConnId, TopicPartition},
+    id::{ConnId, Token, TopicPartition},
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::{delete_records::DeleteRecordsResponse, produce::ProduceResponse};
@@ -88,8 +88,10 @@ pub struct Purgatory {
     deletions: SortedMap<u64, ParkedDeletion>,
     /// The delayed DeleteRecords requests, as (partition that it waits for, request id).
     until_deleted: SortedSet<(PartitionKey, u64)>,
-    /// The ids of the delayed fetches that read from remote storage.
-    until_remote_read: SortedSet<u64>,
+    /// The delayed fetches that read from remote storage, as (read that it waits for, request id).
+    until_remote_read: SortedSet<(Token, u64)>,
+    /// The ids of the remote fetches that have not been checked yet. Such a fetch may have no read in progress.
+    unchecked_remote: SortedSet<u64>,
     deadlines: SortedSet<(Time, u64)>,
     by_conn: SortedMap<ConnId, u64>,
     /// The delayed Produce requests, sorted by (partition, required high watermark, request id). The order makes it
@@ -118,8 +120,9 @@ impl Purgatory {
         if parked.plan.session.incremental {
             self.by_session.insert(parked.plan.session.id, id);
         }
-        if parked.plan.remote_reads.is_some() {
-            self.until_remote_read.insert(id);
+        if let Some(reads) = &parked.plan.remote_reads {
+            self.until_remote_read.extend(reads.iter().map(|token| (*token, id)));
+            self.unchecked_remote.insert(id);
         }
         self.fetches.insert(id, parked);
     }
@@ -253,9 +256,18 @@ impl Purgatory {
         self.fetches.get(&id)
     }
 
-    /// Returns the ids of the delayed remote fetches that `is_it` selects, oldest first.
-    pub(super) fn remote_fetches_where(&self, is_it: &dyn Fn(&FetchPlan) -> bool) -> Vec<u64> {
-        self.until_remote_read.iter().copied().filter(|id| is_it(&self.fetches[id].plan)).collect()
+    /// Checks the remote fetches that are new or wait for one of the `ended` reads. Returns the ids of those that are
+    /// settled, oldest first.
+    pub(super) fn check_remote_fetches(
+        &mut self,
+        ended: &[Token],
+        is_settled: &dyn Fn(&FetchPlan) -> bool,
+    ) -> Vec<u64> {
+        let mut ids = std::mem::take(&mut self.unchecked_remote);
+        for &token in ended {
+            ids.extend(self.until_remote_read.range((token, 0)..=(token, u64::MAX)).map(|(_, id)| *id));
+        }
+        ids.into_iter().filter(|id| is_settled(&self.fetches[id].plan)).collect()
     }
 
     pub(super) fn take_fetch_of(&mut self, conn: ConnId) -> Option<ParkedFetch> {
@@ -264,8 +276,11 @@ impl Purgatory {
 
     pub fn take_fetch(&mut self, id: u64) -> Option<ParkedFetch> {
         let parked = self.fetches.remove(&id)?;
-        if parked.plan.remote_reads.is_some() {
-            self.until_remote_read.remove(&id);
+        if let Some(reads) = &parked.plan.remote_reads {
+            for token in reads {
+                self.until_remote_read.remove(&(*token, id));
+            }
+            self.unchecked_remote.remove(&id);
         }
         self.deadlines.remove(&(parked.deadline, id));
         self.by_conn.remove(&parked.reply.conn);

@@ -18,7 +18,11 @@ use lab_runtime::{
 
 use self::{consumer::Consumer, producer::Producer};
 use super::{Broker, component::Component, list_offsets::DelayedListOffsets, observer::Delta};
-use crate::remote::{METADATA_TOPIC, Operation};
+use crate::{
+    remote::{METADATA_TOPIC, Operation},
+    replica::PartitionKey,
+    waiters::Waiters,
+};
 
 /// The interval between attempts to create the topic.
 const CREATE_RETRY_MS: u64 = 500;
@@ -32,9 +36,8 @@ pub(super) struct Remote {
     producer: Producer,
     create_at: Time,
     create_attempts: u32,
-    pub list_offsets: Vec<DelayedListOffsets>,
-    /// Whether a remote read has ended or the metadata has changed, so that `list_offsets` may complete.
-    pub has_news: bool,
+    /// Each request watches the partitions whose reads it waits for. `None` stands for any operation on the store.
+    pub list_offsets: Waiters<Option<PartitionKey>, DelayedListOffsets>,
 }
 
 impl Remote {
@@ -45,8 +48,7 @@ impl Remote {
                 producer: Producer::new(config),
                 create_at: Time::ZERO,
                 create_attempts: 0,
-                list_offsets: Vec::new(),
-                has_news: false,
+                list_offsets: Waiters::default(),
             })
         })
     }
@@ -68,14 +70,14 @@ impl Component for RemoteComponent {
 
     fn cancel_requests(&self, broker: &mut Broker, conn: ConnId) {
         if let Some(remote) = &mut broker.remote {
-            remote.list_offsets.retain(|delayed| delayed.reply.conn != conn);
+            remote.list_offsets.cancel(conn);
         }
     }
 
     fn leadership_changed(&self, broker: &mut Broker, ctx: &mut Ctx) {
         if let (Some(remote), Some(manager)) = (&mut broker.remote, &mut broker.replicas.remote) {
             manager.next_scan = ctx.now.mono;
-            remote.has_news = true;
+            remote.list_offsets.wake_all();
         }
     }
 
@@ -92,7 +94,7 @@ impl Component for RemoteComponent {
         let (Some(remote), Some(manager)) = (&mut broker.remote, &mut broker.replicas.remote) else { return };
         if remote.consumer.receive(ctx, &mut manager.catalog) {
             manager.next_scan = ctx.now.mono;
-            remote.has_news = true;
+            remote.list_offsets.wake_all();
             broker.replicas.resume_remote_fetches(ctx, &broker.image);
         }
         broker.replicas.run_remote_tasks(ctx, &broker.image);
@@ -117,23 +119,21 @@ impl Component for RemoteComponent {
         let manager = broker.replicas.remote.as_ref()?;
         let create_at = broker.lacks_remote_metadata_topic().then_some(remote.create_at);
         let others = [remote.consumer.deadline(), remote.producer.channel.deadline(), create_at].into_iter().flatten();
-        Some(
-            others
-                .chain(remote.list_offsets.iter().map(|delayed| delayed.deadline))
-                .fold(manager.deadline(), Time::min),
-        )
+        Some(others.chain(remote.list_offsets.deadline()).fold(manager.deadline(), Time::min))
     }
 }
 
 impl Broker {
     /// Handles the completion of an operation on the object store.
     pub(super) fn remote_done(&mut self, ctx: &mut Ctx, token: Token, result: RemoteResult) {
-        if !self.is_closing() {
-            self.replicas.remote_done(ctx, &self.image, token, result);
-            if let Some(remote) = &mut self.remote {
-                remote.has_news = true;
-            }
+        if self.is_closing() {
+            return;
         }
+        if let (Some(remote), Some(manager)) = (&mut self.remote, &self.replicas.remote) {
+            remote.list_offsets.wake(&manager.cache.partition_of(token));
+            remote.list_offsets.wake(&None);
+        }
+        self.replicas.remote_done(ctx, &self.image, token, result);
     }
 
     fn lacks_remote_metadata_topic(&self) -> bool {

@@ -131,9 +131,10 @@ impl ReplicaManager {
 
     /// Repeats the delayed fetches whose remote reads have ended.
     pub(crate) fn resume_remote_fetches(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
-        let Some(remote) = &self.remote else { return };
+        let Some(remote) = &mut self.remote else { return };
+        let ended = std::mem::take(&mut remote.cache.ended);
         let is_settled = |plan: &FetchPlan| plan.remote_reads.as_ref().is_some_and(|it| remote.cache.is_settled(it));
-        for id in self.purgatory.remote_fetches_where(&is_settled) {
+        for id in self.purgatory.check_remote_fetches(&ended, &is_settled) {
             if let Some(parked) = self.purgatory.take_fetch(id) {
                 ctx.out.because(parked.reply.cause);
                 self.complete_parked_fetch(ctx, image, parked);
