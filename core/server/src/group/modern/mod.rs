@@ -60,6 +60,8 @@ use lab_runtime::view::{GroupState, GroupType};
 pub(crate) use self::unit::by_topic;
 use self::{
     index::Index,
+    regex::ConfirmedMatches,
+    shard::TimerTurns,
     streams::{EpochInputs, StreamsMember, StreamsState, StreamsTransient},
     unit::{Owned, Role, Unit, Units, keys, named, of_topic, partitions, units},
 };
@@ -109,8 +111,7 @@ struct Transient {
     /// For each topic of a share group, the first partition that is not initialized, and the first that is not
     /// initializing either.
     first_uninitialized: SortedMap<Uuid, [i32; 2]>,
-    /// When a timer last wrote records for this group, in milliseconds of monotonic time.
-    timer_wrote_at_ms: Option<u64>,
+    timer_turns: TimerTurns,
     streams: StreamsTransient,
 }
 

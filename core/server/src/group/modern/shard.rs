@@ -16,6 +16,39 @@ use crate::group::{
 
 /// The delay before a timer fires again if the log rejected its records.
 const TIMER_RETRY_MS: u64 = 500;
+/// The number of a group's postponed timers that retry in the next millisecond. With several, one that was cancelled in
+/// the meantime leaves no turn unused.
+const EAGER_TIMERS: u64 = 8;
+
+/// Lets one timer of a group write in each millisecond, because timers that are due together fire before any of their
+/// records are applied. Times are monotonic.
+#[derive(Clone, Debug, Default)]
+pub(super) struct TimerTurns {
+    wrote_at_ms: Option<u64>,
+    /// The number of timers that were postponed since that write.
+    postponed: u64,
+    /// The latest time to which a timer was postponed.
+    last_retry_ms: u64,
+}
+
+impl TimerTurns {
+    /// Returns the delay after which a timer must fire again, or `None` if it may write now.
+    fn postpone(&mut self, now_ms: u64) -> Option<u64> {
+        if self.wrote_at_ms != Some(now_ms) {
+            self.wrote_at_ms = Some(now_ms);
+            self.postponed = 0;
+            return None;
+        }
+
+        self.postponed += 1;
+        if self.postponed <= EAGER_TIMERS {
+            return Some(1);
+        }
+        // If all retried in every millisecond, the expiry of a whole group would take quadratic work.
+        self.last_retry_ms = self.last_retry_ms.max(now_ms) + 1;
+        Some(self.last_retry_ms - now_ms)
+    }
+}
 
 impl Shard {
     /// Returns the group `id`, or GROUP_ID_NOT_FOUND if there is none of `group_type`.
@@ -108,8 +141,8 @@ impl Shard {
         if !group.members.get(id).is_some_and(|member| applies(member)) {
             return;
         }
-        if !group.timer_may_write(env) {
-            return env.set_timer(timer, 1);
+        if let Some(delay_ms) = group.transient.timer_turns.postpone(env.now().as_ms()) {
+            return env.set_timer(timer, delay_ms);
         }
         let mut draft = Draft::of(group);
         draft.fence(env, &SortedSet::from([id.clone()]), why);
@@ -143,16 +176,10 @@ impl ModernGroup {
         }
     }
 
-    /// Timers that are due together fire before any of their records are applied, so only the first may write.
-    fn timer_may_write(&mut self, env: &Env) -> bool {
-        let now_ms = env.now().as_ms();
-        self.transient.timer_wrote_at_ms.replace(now_ms) != Some(now_ms)
-    }
-
     /// Computes the first target assignment. If that fails, the next heartbeat does (`computeDelayedTargetAssignment`).
     fn initial_delay_ended(&mut self, env: &mut Env, timer: GroupTimer) {
-        if !self.timer_may_write(env) {
-            return env.set_timer(timer, 1);
+        if let Some(delay_ms) = self.transient.timer_turns.postpone(env.now().as_ms()) {
+            return env.set_timer(timer, delay_ms);
         }
         let transient = std::mem::take(&mut self.transient.streams);
         let mut draft = Draft::of(self);

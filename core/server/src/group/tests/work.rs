@@ -52,3 +52,20 @@ fn offsets_and_deletions_visit_no_other_group() {
     });
     assert_eq!(large, small);
 }
+
+#[test]
+fn classic_members_that_expire_together_cost_linear_work() {
+    let [small, large] = [20, 200].map(|members| {
+        let mut world = World::new();
+        for member in 0..members {
+            world.run(&format!("join M{member} v=3"));
+        }
+        world.run("wait 7s");
+
+        let work = work::measure(|| world.run("wait 120s"));
+        world.run("heartbeat M1");
+        assert!(world.printed.contains("M1: heartbeat UNKNOWN_MEMBER_ID"), "{}", world.printed);
+        work
+    });
+    assert!(2 * small < large && large <= 12 * small, "from {small} to {large}");
+}
