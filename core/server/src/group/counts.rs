@@ -35,6 +35,11 @@ impl<T: Clone + Ord> Counts<T> {
         self.0.get(value).copied().unwrap_or(0)
     }
 
+    /// Returns the greatest value.
+    pub fn last(&self) -> Option<&T> {
+        self.0.last_key_value().map(|(value, _)| value)
+    }
+
     /// Returns the distinct values in ascending order.
     pub fn values(&self) -> impl ExactSizeIterator<Item = &T> {
         self.0.keys()

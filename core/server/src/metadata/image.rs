@@ -1,6 +1,10 @@
 //! The metadata image: cluster state as of a metadata log offset. Cloning is cheap, because the maps are copy-on-write.
 
-use std::{collections::BTreeMap, fmt, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    fmt,
+    sync::{Arc, Weak},
+};
 
 use lab_common::{
     id::{NodeId, Uuid},
@@ -184,6 +188,25 @@ pub struct MetadataImage {
     pub(super) features: Arc<SortedMap<String, i16>>,
     pub(super) features_offset: i64,
     pub(super) next_producer_id: i64,
+}
+
+/// Identifies the topic names and the ACLs of an image. Changing either moves it to a new allocation while it has a weak
+/// reference, but does not copy it (`Arc::make_mut`).
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TopicAccessVersion {
+    names: Weak<SortedMap<String, Uuid>>,
+    acls: Weak<Acls>,
+}
+
+impl TopicAccessVersion {
+    pub fn of(image: &MetadataImage) -> Self {
+        Self { names: Arc::downgrade(&image.topics_by_name), acls: Arc::downgrade(&image.acls) }
+    }
+
+    /// Returns true only if `image` still has the same topic names and ACLs.
+    pub fn is_current(&self, image: &MetadataImage) -> bool {
+        self.names.as_ptr() == Arc::as_ptr(&image.topics_by_name) && self.acls.as_ptr() == Arc::as_ptr(&image.acls)
+    }
 }
 
 impl Default for MetadataImage {

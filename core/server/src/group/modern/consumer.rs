@@ -42,8 +42,8 @@ impl Shard {
         let records = draft.into_records();
         if let Some(group) = self.modern.get_mut(id).filter(|_| !is_leaving) {
             group.mark_verified(env, &records);
-            if has_matched && records.is_empty() {
-                group.transient.regexes_matched = (env.ctx.now.wall_ms, env.image.topic_count());
+            if has_matched {
+                group.mark_matched(env, &caller.reply, &records);
             }
         }
         env.append(records, Continuation::Answer(caller.reply.clone(), response.into()));

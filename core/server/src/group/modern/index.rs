@@ -5,12 +5,14 @@ use lab_common::sorted::SortedSet;
 use super::{CurrentAssignment, MemberState, ModernGroup, Subscription, Unit};
 use crate::group::counts::{Counts, Update};
 
-/// Derived from the members, and updated with each record.
+/// Derived from the members and the resolved regular expressions, and updated with each record.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Index {
     /// The topics that members subscribe to by name.
     pub topics: Counts<String>,
     pub regexes: Counts<String>,
+    /// The times at which the stored regular expressions were resolved.
+    pub resolved_at_ms: Counts<i64>,
     pub assignors: Counts<String>,
     pub classic_members: usize,
     pub classic_protocols: Counts<String>,
@@ -30,6 +32,9 @@ impl Index {
         for (id, member) in &group.members {
             index.update_subscription(id, &member.subscription, Update::Add);
             index.replace_assignment(id, None, Some(&member.current));
+        }
+        for resolved in group.regexes().values() {
+            index.resolved_at_ms.update(&resolved.resolved_at_ms, Update::Add);
         }
         index
     }

@@ -106,6 +106,7 @@ struct Transient {
     verified_at: Option<i64>,
     /// When the regular expressions were last matched, in Unix milliseconds, and the number of topics then.
     regexes_matched: (i64, usize),
+    confirmed_matches: ConfirmedMatches,
     /// When the share coordinator was last asked to initialize partitions, in Unix milliseconds.
     initializing_since_ms: Option<i64>,
     /// For each topic of a share group, the first partition that is not initialized, and the first that is not
@@ -461,7 +462,14 @@ impl ModernGroup {
             }
             Change::Regex(regex, resolved) => {
                 if let Kind::Consumer(regexes) = &mut self.kind {
+                    if let Some(old) = regexes.get(regex) {
+                        self.index.resolved_at_ms.update(&old.resolved_at_ms, Update::Remove);
+                    }
+                    if let Some(new) = resolved {
+                        self.index.resolved_at_ms.update(&new.resolved_at_ms, Update::Add);
+                    }
                     set(regexes, regex, resolved.as_ref());
+                    self.transient.confirmed_matches = ConfirmedMatches::default();
                 }
             }
             Change::ShareTopics(topics) => {

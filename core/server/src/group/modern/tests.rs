@@ -231,6 +231,61 @@ fn ten_times_the_members_cost_at_most_twelve_times_the_work() {
     }
 }
 
+#[test]
+fn members_that_expire_together_cost_linear_work() {
+    for group_type in TYPES {
+        let [small, large] = [40, 200].map(|members| {
+            let mut world = World::new(group_type, 1);
+            let client =
+                |number: usize| Client { id: number.to_string(), topics: vec!["a".into()], ..Client::default() };
+            let clients: Vec<Client> = (0..members).map(client).collect();
+            world.round(&clients, None);
+            world.round(&clients, None);
+
+            world.wait(44_999);
+            world.drain(Ok(()));
+            work::measure(|| {
+                for remaining in (0..members).rev() {
+                    world.wait(1);
+                    world.drain(Ok(()));
+                    assert_eq!(world.group().unwrap().members.len(), remaining);
+                }
+            })
+        });
+        assert!(large <= 6 * small, "{group_type:?}: from {small} to {large}");
+    }
+}
+
+#[test]
+fn a_heartbeat_matches_regular_expressions_only_after_a_change() {
+    let [small, large] = [5, 50].map(|count| {
+        let mut world = World::new(GroupType::Consumer, 1);
+        let create = |world: &mut World, name: String, id: u8| {
+            world.image.apply(&TopicRecord { name, topic_id: Uuid([id; 16]) }.into(), 0).unwrap();
+        };
+        let client =
+            |number: u8| Client { id: number.to_string(), regex: Some(format!("new{number}")), ..Client::default() };
+        let clients: Vec<Client> = (0..count).map(client).collect();
+        for number in 0..count {
+            create(&mut world, format!("other{number}"), 10 + number);
+        }
+        for _ in 0..10 {
+            world.round(&clients, None);
+        }
+
+        // The first heartbeat is due for a refresh, and the second is not.
+        world.now_ms += 11_000;
+        let work = [(); 2].map(|()| work::measure(|| world.heartbeat(&clients[0], None)));
+        world.drain(Ok(()));
+
+        create(&mut world, "new1".into(), 3);
+        world.round(&clients, None);
+        assert!(world.group().unwrap().subscribed_topics().contains("new1"));
+        work
+    });
+    assert_eq!(large, small);
+}
+
 /// A group's summary also compares its index with its members.
 #[test]
 fn an_operation_leaves_the_group_unchanged_until_its_records_are_written() {
