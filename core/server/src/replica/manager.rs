@@ -217,6 +217,9 @@ impl ReplicaManager {
         self.moves.next_step = self.moves.next_step.min(ctx.now.mono.plus_ms(CHECK_INTERVAL_MS));
         self.leader_quota.configure(Side::Leader, image, &self.config, topic);
         self.follower_quota.configure(Side::Follower, image, &self.config, topic);
+        for fetcher in self.fetchers.values_mut() {
+            fetcher.is_throttling = false;
+        }
         let keys: Vec<PartitionKey> = match topic {
             Some(name) => image.topic_id(name).into_iter().flat_map(|id| self.of_topic(id)).map(|p| p.key).collect(),
             None => self.partitions.keys().copied().collect(),

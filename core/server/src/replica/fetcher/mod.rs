@@ -42,6 +42,8 @@ pub struct Fetcher {
     changed: SortedSet<PartitionKey>,
     /// The partitions that the follower's replication throttle kept out of the last Fetch request (KIP-73).
     throttled: SortedSet<PartitionKey>,
+    /// Whether the quota was exceeded at the last request, with the same configs as now.
+    pub is_throttling: bool,
     /// The time of the next attempt to fetch, after the throttle left no partition to fetch.
     throttled_until: Time,
     /// The partitions that must be flushed before the next request (`flush.messages`).
@@ -146,6 +148,7 @@ impl Fetcher {
             lost: SortedSet::new(),
             changed: SortedSet::new(),
             throttled: SortedSet::new(),
+            is_throttling: false,
             throttled_until: Time::ZERO,
             flushing: SortedSet::new(),
         }

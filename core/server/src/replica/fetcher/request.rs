@@ -4,6 +4,7 @@
 use lab_common::{
     id::{NodeId, Uuid},
     sorted::{SortedMap, SortedSet},
+    work,
 };
 use lab_protocol::wire::{
     fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState},
@@ -17,7 +18,7 @@ use lab_runtime::{
     net::assumed_version,
 };
 
-use super::{FetcherRequest, Followed, OffsetResetStep, SentState};
+use super::{Fetcher, FetcherRequest, Followed, OffsetResetStep, SentState};
 use crate::replica::{PartitionKey, manager::ReplicaManager};
 
 impl ReplicaManager {
@@ -63,19 +64,49 @@ impl ReplicaManager {
     /// Decides which partitions the follower's replication throttle keeps out of the next request to `leader`.
     fn throttle_fetch(&mut self, now: Time, leader: NodeId) {
         let is_exceeded = self.follower_quota.measure(now);
-        let mut throttled = SortedSet::new();
-        if is_exceeded && let Some(fetcher) = self.fetchers.get(&leader) {
-            for topic_id in self.follower_quota.topics() {
-                let key = |partition| PartitionKey { topic_id, partition };
-                let followed = fetcher.followed.range(key(i32::MIN)..=key(i32::MAX)).map(|(key, _)| *key);
-                throttled.extend(followed.filter(|&key| self.may_follower_throttle(key)));
+        let Some(fetcher) = self.fetchers.get(&leader) else { return };
+        if is_exceeded && fetcher.is_throttling {
+            return self.throttle_changed(leader);
+        }
+
+        let throttled = if is_exceeded { self.throttled_partitions(fetcher) } else { SortedSet::new() };
+        let fetcher = self.fetchers.get_mut(&leader).expect("it was just found");
+        fetcher.changed.extend(throttled.difference(&fetcher.throttled));
+        fetcher.changed.extend(fetcher.throttled.difference(&throttled));
+        fetcher.throttled = throttled;
+        fetcher.is_throttling = is_exceeded;
+    }
+
+    /// Decides again for the partitions that have changed, while the quota stays exceeded.
+    fn throttle_changed(&mut self, leader: NodeId) {
+        let fetcher = &self.fetchers[&leader];
+        let decide =
+            |&key: &PartitionKey| (key, fetcher.followed.contains_key(&key) && self.may_follower_throttle(key));
+        let decisions: Vec<(PartitionKey, bool)> = fetcher.changed.iter().map(decide).collect();
+
+        let fetcher = self.fetchers.get_mut(&leader).expect("it was just found");
+        for (key, is_throttled) in decisions {
+            if is_throttled {
+                fetcher.throttled.insert(key);
+            } else {
+                fetcher.throttled.remove(&key);
             }
         }
-        if let Some(fetcher) = self.fetchers.get_mut(&leader) {
-            fetcher.changed.extend(throttled.difference(&fetcher.throttled));
-            fetcher.changed.extend(fetcher.throttled.difference(&throttled));
-            fetcher.throttled = throttled;
+        work::debug_check(|| {
+            let fetcher = &self.fetchers[&leader];
+            assert_eq!(fetcher.throttled, self.throttled_partitions(fetcher), "the throttled partitions");
+        });
+    }
+
+    /// Returns the partitions that `fetcher` leaves out while the quota is exceeded.
+    fn throttled_partitions(&self, fetcher: &Fetcher) -> SortedSet<PartitionKey> {
+        let mut throttled = SortedSet::new();
+        for topic_id in self.follower_quota.topics() {
+            let key = |partition| PartitionKey { topic_id, partition };
+            let followed = fetcher.followed.range(key(i32::MIN)..=key(i32::MAX)).map(|(key, _)| *key);
+            throttled.extend(followed.filter(|&key| self.may_follower_throttle(key)));
         }
+        throttled
     }
 
     /// Builds the next Fetch request for the partitions followed from `leader`, or returns `None` if none can be

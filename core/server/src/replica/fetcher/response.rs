@@ -135,6 +135,10 @@ impl ReplicaManager {
         }
         if data.error_code == 0 {
             partition.leader_high_watermark = data.high_watermark;
+            // The throttle judges by this high watermark, even if nothing is appended.
+            if let Some(fetcher) = self.fetchers.get_mut(&leader).filter(|_| self.follower_quota.is_throttled(key)) {
+                fetcher.changed.insert(key);
+            }
         }
         let has_records = partition.log.log_start_offset() < partition.log.log_end_offset();
         match ErrorCode::from_code(data.error_code) {
