@@ -5,7 +5,7 @@
 use lab_common::{
     bug,
     id::{ConnId, TopicPartition},
-    sorted::SortedMap,
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -298,13 +298,14 @@ fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
     let transactions = newest(items).into_iter().map(|(transactional_id, producer)| {
         let of_it = by_id[transactional_id.as_str()].iter().filter(|item| item.producer == producer);
         let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
+        let mut listed = SortedSet::new();
         let mut verify_only = true;
         for item in of_it {
             verify_only &= item.supports != SupportedOperation::ImplicitPartitions;
-            for TopicPartition { topic, partition } in &item.partitions {
-                let partitions = topics.entry(topic).or_default();
-                if !partitions.contains(partition) {
-                    partitions.push(*partition);
+            for partition in &item.partitions {
+                let is_new = listed.insert(partition);
+                if is_new {
+                    topics.entry(&partition.topic).or_default().push(partition.partition);
                 }
             }
         }

@@ -85,7 +85,9 @@ impl ReplicaManager {
     /// Does one step of the review of what is set aside. Returns the time of the next.
     pub(crate) fn review_set_aside(&mut self, ctx: &mut Ctx, image: &MetadataImage) -> Time {
         for at in 0..self.dirs.len() {
-            while let Some(index) = self.dirs[at].kept.iter().position(|kept| kept.is_due) {
+            let mut index = 0;
+            while let Some(skipped) = self.dirs[at].kept[index..].iter().position(|kept| kept.is_due) {
+                index += skipped;
                 let mut kept = self.dirs[at].kept.swap_remove(index);
                 let review = self.review(ctx, image, at, &mut kept);
                 kept.is_due = review == Review::Unfinished;
