@@ -4,16 +4,18 @@ use lab_common::{id::NodeId, work};
 use lab_protocol::wire::{
     add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic},
     alter_client_quotas::{AlterClientQuotasRequest, EntityData, EntryData, OpData},
+    batch::BatchBuilder,
     create_topics::CreatableTopicConfig,
     delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic},
     end_txn::EndTxnRequest,
     fetch::{FetchPartition, FetchRequest, FetchTopic},
     find_coordinator::{FindCoordinatorRequest, TRANSACTION},
+    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
     init_producer_id::InitProducerIdRequest,
 };
 use lab_runtime::view::Action;
 
-use crate::cluster::{BROKER, Cluster, LONG_MS, MANY, create_topic_request, produce_request};
+use crate::cluster::{BROKER, Cluster, FEW, LONG_MS, MANY, create_topic_request, produce_request};
 
 /// Returns a fetch that opens a session.
 fn fetch(topic: &str, max_wait_ms: i32) -> FetchRequest {
@@ -112,6 +114,108 @@ fn quotas_and_their_meters_cost_other_clients_nothing() {
         assert!(response.entries.iter().all(|entry| entry.error_code == 0));
         cluster.send(conn, 9, &produce_request("other", 0, 1), 100).unwrap();
     });
+}
+
+/// Sets or removes the quota `key` of one entity, and waits until the broker has applied that.
+fn set_quota(cluster: &mut Cluster, (entity_type, name): (&str, &str), key: &str, value: Option<f64>) {
+    let entity = vec![EntityData { entity_type: entity_type.into(), entity_name: Some(name.into()) }];
+    let ops = vec![OpData { key: key.into(), value: value.unwrap_or_default(), remove: value.is_none() }];
+    let request = AlterClientQuotasRequest { entries: vec![EntryData { entity, ops }], validate_only: false };
+    assert_eq!(cluster.request(1, &request).entries[0].error_code, 0);
+    cluster.world.run_for(10);
+}
+
+#[test]
+fn a_change_to_a_quota_visits_no_other() {
+    let set_all = |cluster: &mut Cluster, number: i32, value| {
+        let name = format!("10.0.0.{number}");
+        set_quota(cluster, ("client-id", &name), "producer_byte_rate", value);
+        set_quota(cluster, ("user", &name), "controller_mutation_rate", value);
+        set_quota(cluster, ("ip", &name), "connection_creation_rate", value);
+    };
+    Cluster::start("brokers=1, metadata.max.idle.interval.ms=0").assert_constant(
+        |cluster, number| set_all(cluster, number, Some(1e6)),
+        |cluster| {
+            set_all(cluster, MANY, Some(1e6));
+            set_all(cluster, MANY, None);
+        },
+    );
+}
+
+#[test]
+fn pending_verifications_cost_other_clients_nothing() {
+    let mut cluster = Cluster::start("brokers=2");
+    cluster.create_topic("payments", 1, &[1]);
+    cluster.create_topic("__transaction_state", 1, &[2]);
+    cluster.act("pause 2");
+
+    cluster.assert_isolated(|cluster, number| {
+        let mut batch = BatchBuilder::new().producer(number.into(), 0, 0).transactional();
+        batch.push(0, None, Some(b"value"), &[]);
+        let mut request = produce_request("payments", 0, -1);
+        request.transactional_id = Some(format!("payer-{number}"));
+        request.topic_data[0].partition_data[0].records = batch.build().into();
+        cluster.park(9, &request);
+    });
+}
+
+#[test]
+fn replicas_under_repair_cost_other_clients_nothing() {
+    let [few, many] = [FEW, MANY].map(|partitions| {
+        let mut cluster = Cluster::start("brokers=2, safeguards=on");
+        cluster.create_topic("doubted", partitions, &[1, 2]);
+        for (action, ms) in [("stop 2", 3000), ("power-loss 1", 12_000), ("start 1", 2500)] {
+            cluster.act(action);
+            cluster.world.run_for(ms);
+        }
+        let is_served = |cluster: &mut Cluster| {
+            cluster.request(9, &produce_request("doubted", 0, 1)).responses[0].partition_responses[0].error_code == 0
+        };
+
+        // The minimum leaves out the repair's own timer.
+        let work = (0..5).map(|_| work::measure(|| cluster.serve_other_client())).min().unwrap();
+        assert!(!is_served(&mut cluster), "the leader waits to compare its log with that of broker 2");
+        cluster.world.run_for(4000);
+        assert!(is_served(&mut cluster));
+        work
+    });
+    assert!(many < few + (MANY - FEW) as u64 / 2, "{few} units with {FEW} replicas, {many} with {MANY}");
+}
+
+#[test]
+fn throttled_replicas_cost_the_replication_of_others_nothing() {
+    const SIDES: [&str; 2] = ["leader", "follower"];
+    let mut cluster = Cluster::start("brokers=2");
+    cluster.create_topic("replicated", 1, &[1, 2]);
+    let rate = |side| AlterableConfig {
+        name: format!("{side}.replication.throttled.rate"),
+        config_operation: 0,
+        value: Some("1".into()),
+    };
+    let brokers =
+        AlterConfigsResource { resource_type: 4, resource_name: String::new(), configs: SIDES.map(rate).into() };
+    let request = IncrementalAlterConfigsRequest { resources: vec![brokers], validate_only: false };
+    assert_eq!(cluster.request(1, &request).responses[0].error_code, 0);
+
+    let replicate = |cluster: &mut Cluster, topic: &str| {
+        let response = cluster.request(9, &produce_request(topic, 0, -1));
+        assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
+    };
+    cluster.assert_constant(
+        |cluster, number| {
+            let mut request = create_topic_request(&format!("throttled-{number}"), 1, &[1, 2]);
+            let all = |side| CreatableTopicConfig {
+                name: format!("{side}.replication.throttled.replicas"),
+                value: Some("*".into()),
+            };
+            request.topics[0].configs = SIDES.map(all).into();
+            assert_eq!(cluster.request(7, &request).topics[0].error_code, 0);
+            // One record in the first topic keeps both quotas exceeded.
+            cluster.world.run_for(100);
+            replicate(cluster, "throttled-0");
+        },
+        |cluster| replicate(cluster, "replicated"),
+    );
 }
 
 #[test]
