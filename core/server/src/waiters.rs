@@ -8,7 +8,7 @@ use lab_common::{
 };
 use lab_runtime::machine::Time;
 
-/// Requests of type `T`, each of which watches some keys of type `K` until its deadline. IDs are in the order of arrival.
+/// Requests of type `T`, each of which watches some keys of type `K` until its deadline. IDs are in arrival order.
 #[derive(Clone, Debug)]
 pub(crate) struct Waiters<K, T> {
     last_id: u64,

@@ -190,8 +190,8 @@ pub struct MetadataImage {
     pub(super) next_producer_id: i64,
 }
 
-/// Identifies the topic names and the ACLs of an image. Changing either moves it to a new allocation while it has a weak
-/// reference, but does not copy it (`Arc::make_mut`).
+/// Identifies the topic names and the ACLs of an image. While either has a weak reference, a change moves it to a new
+/// allocation, but does not copy it (`Arc::make_mut`).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TopicAccessVersion {
     names: Weak<SortedMap<String, Uuid>>,
