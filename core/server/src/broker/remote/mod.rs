@@ -132,6 +132,10 @@ impl Broker {
         if let (Some(remote), Some(manager)) = (&mut self.remote, &self.replicas.remote) {
             remote.list_offsets.wake(&manager.cache.partition_of(token));
             remote.list_offsets.wake(&None);
+            // A recording of 0.6.0 or earlier covers a retry of every lookup.
+            if !ctx.disk.reads_index_pages() {
+                remote.list_offsets.wake_all();
+            }
         }
         self.replicas.remote_done(ctx, &self.image, token, result);
     }

@@ -33,7 +33,8 @@ pub(super) struct TimerTurns {
 
 impl TimerTurns {
     /// Returns the delay after which a timer must fire again, or `None` if it may write now.
-    fn postpone(&mut self, now_ms: u64) -> Option<u64> {
+    fn postpone(&mut self, env: &Env) -> Option<u64> {
+        let now_ms = env.now().as_ms();
         if self.wrote_at_ms != Some(now_ms) {
             self.wrote_at_ms = Some(now_ms);
             self.postponed = 0;
@@ -41,7 +42,8 @@ impl TimerTurns {
         }
 
         self.postponed += 1;
-        if self.postponed <= EAGER_TIMERS {
+        // In a recording of 0.6.0 or earlier, all timers are eager.
+        if self.postponed <= EAGER_TIMERS || !env.ctx.disk.reads_index_pages() {
             return Some(1);
         }
         // If all retried in every millisecond, the expiry of a whole group would take quadratic work.
@@ -141,7 +143,7 @@ impl Shard {
         if !group.members.get(id).is_some_and(|member| applies(member)) {
             return;
         }
-        if let Some(delay_ms) = group.transient.timer_turns.postpone(env.now().as_ms()) {
+        if let Some(delay_ms) = group.transient.timer_turns.postpone(env) {
             return env.set_timer(timer, delay_ms);
         }
         let mut draft = Draft::of(group);
@@ -178,7 +180,7 @@ impl ModernGroup {
 
     /// Computes the first target assignment. If that fails, the next heartbeat does (`computeDelayedTargetAssignment`).
     fn initial_delay_ended(&mut self, env: &mut Env, timer: GroupTimer) {
-        if let Some(delay_ms) = self.transient.timer_turns.postpone(env.now().as_ms()) {
+        if let Some(delay_ms) = self.transient.timer_turns.postpone(env) {
             return env.set_timer(timer, delay_ms);
         }
         let transient = std::mem::take(&mut self.transient.streams);
