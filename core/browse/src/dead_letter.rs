@@ -50,6 +50,7 @@ impl Source {
 /// The names of one framework's headers. A name is empty if the framework has no such header.
 struct Convention {
     source: Source,
+    order: Order,
     /// The names of all headers that it adds. One that ends in `-` or `.` stands for all that start with it.
     added: &'static [&'static str],
     /// The beginning of the names that end in `topic`, `partition` and `offset`.
@@ -59,6 +60,18 @@ struct Convention {
     /// The names of the exception's class, message and stack trace. Spring has a second set for a key's exception.
     exceptions: &'static [[&'static str; 3]],
 }
+
+/// How a framework arranges the sets of headers of a record that has failed several times.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Order {
+    NewestLast,
+    NewestFirst,
+    /// The newest set is first, but names the previous retry topic. Only the oldest names the original record.
+    Retries,
+}
+
+/// A record that goes back with `delayed-retry-count` would skip its retries.
+const QUARKUS_ADDED: &[&str] = &["dead-letter-", "delayed-retry-", "deserialization-failure-"];
 
 /// A record that goes back with `retry_topic-attempts` would skip its retries.
 const SPRING_ADDED: &[&str] = &[
@@ -73,10 +86,11 @@ const SPRING_ADDED: &[&str] = &[
     "springDeserializerExceptionValue",
 ];
 
-const CONVENTIONS: [Convention; 8] = [
+const CONVENTIONS: [Convention; 9] = [
     // `DeadLetterPublishingRecoverer`
     Convention {
         source: Source::Spring,
+        order: Order::NewestLast,
         added: SPRING_ADDED,
         origin: "kafka_dlt-original-",
         consumer: "kafka_dlt-original-consumer-group",
@@ -89,6 +103,7 @@ const CONVENTIONS: [Convention; 8] = [
     // `DeadLetterPublishingRecovererFactory`, for retry topics
     Convention {
         source: Source::Spring,
+        order: Order::NewestLast,
         added: SPRING_ADDED,
         origin: "kafka_original-",
         consumer: "kafka_dlt-original-consumer-group",
@@ -101,6 +116,7 @@ const CONVENTIONS: [Convention; 8] = [
     // `KafkaMessageChannelBinder`
     Convention {
         source: Source::CloudStream,
+        order: Order::NewestLast,
         added: &[
             "x-original-topic",
             "x-original-partition",
@@ -117,7 +133,8 @@ const CONVENTIONS: [Convention; 8] = [
     // SmallRye Reactive Messaging's `KafkaDeadLetterQueue`
     Convention {
         source: Source::Quarkus,
-        added: &["dead-letter-", "deserialization-failure-"],
+        order: Order::NewestFirst,
+        added: QUARKUS_ADDED,
         origin: "dead-letter-",
         consumer: "",
         attempts: "",
@@ -126,9 +143,23 @@ const CONVENTIONS: [Convention; 8] = [
             ["dead-letter-exception-class-name", "dead-letter-reason", ""],
         ],
     },
+    // SmallRye Reactive Messaging's `KafkaDelayedRetryTopic`, which also writes the dead letter after the last retry
+    Convention {
+        source: Source::Quarkus,
+        order: Order::Retries,
+        added: QUARKUS_ADDED,
+        origin: "delayed-retry-",
+        consumer: "",
+        attempts: "delayed-retry-count",
+        exceptions: &[
+            ["delayed-retry-cause-class-name", "delayed-retry-cause", ""],
+            ["delayed-retry-exception-class-name", "delayed-retry-reason", ""],
+        ],
+    },
     // KIP-298
     Convention {
         source: Source::Connect,
+        order: Order::NewestLast,
         added: &["__connect.errors."],
         origin: "__connect.errors.",
         consumer: "__connect.errors.connector.name",
@@ -142,6 +173,7 @@ const CONVENTIONS: [Convention; 8] = [
     // KIP-1034
     Convention {
         source: Source::Streams,
+        order: Order::NewestLast,
         added: &["__streams.errors."],
         origin: "__streams.errors.",
         consumer: "",
@@ -151,6 +183,7 @@ const CONVENTIONS: [Convention; 8] = [
     // KIP-1191
     Convention {
         source: Source::ShareGroup,
+        order: Order::NewestLast,
         added: &["__dlq.errors."],
         origin: "__dlq.errors.",
         consumer: "__dlq.errors.group",
@@ -159,6 +192,7 @@ const CONVENTIONS: [Convention; 8] = [
     },
     Convention {
         source: Source::Lab,
+        order: Order::NewestLast,
         added: &["original-topic", "original-partition", "original-offset", "attempts", "exception", "retry-at"],
         origin: "original-",
         consumer: "",
@@ -173,14 +207,18 @@ pub type Header<'a> = (&'a [u8], Option<&'a [u8]>);
 impl DeadLetter {
     /// Returns the description in `headers`, if they name an original topic.
     ///
-    /// A record that has failed several times may have several sets of headers. The last one describes the last failure.
+    /// A record that has failed several times may have several sets of headers. The cause is that of the last failure.
     pub fn of(headers: &[Header<'_>]) -> Option<Self> {
-        let (convention, topic) = headers.iter().rev().find_map(|header| origin_in(*header))?;
-        let bytes = |name: &str| headers.iter().rfind(|(it, _)| !name.is_empty() && *it == name.as_bytes())?.1;
-        let text = |name: &str| bytes(name).map(|value| String::from_utf8_lossy(value).into_owned());
-        let integer = |name: &str| binary_number(name.as_bytes(), bytes(name)?).or_else(|| text(name)?.parse().ok());
-        let position = |name: &str| integer(&format!("{}{name}", convention.origin)).filter(|number| *number >= 0);
-        let mut exceptions = convention.exceptions.iter().map(|names| names.map(|name| text(name).unwrap_or_default()));
+        let convention = last_convention(headers)?;
+        let newest = if convention.order == Order::NewestLast { headers } else { first_set(headers, convention) };
+        let history = if convention.order == Order::Retries { headers } else { newest };
+
+        let mut origins = history.iter().rev().filter_map(|header| origin_in(*header));
+        let (_, topic) = origins.find(|(it, _)| it.origin == convention.origin)?;
+        let position = |name: &str| integer(history, &format!("{}{name}", convention.origin)).filter(|it| *it >= 0);
+
+        let mut exceptions =
+            convention.exceptions.iter().map(|names| names.map(|name| text(newest, name).unwrap_or_default()));
         let [class, message, stack_trace] =
             exceptions.find(|it| it.iter().any(|it| !it.is_empty())).unwrap_or_default();
         let cause = match exceptions_in(&stack_trace).pop() {
@@ -193,8 +231,10 @@ impl DeadLetter {
             topic: topic.into(),
             partition: position("partition").and_then(|number| number.try_into().ok()),
             offset: position("offset"),
-            consumer: text(convention.consumer),
-            attempts: integer(convention.attempts),
+            consumer: text(newest, convention.consumer),
+            // Quarkus counts only the retries.
+            attempts: integer(history, convention.attempts)
+                .map(|count| count.saturating_add(i64::from(convention.order == Order::Retries))),
             cause,
             stack_trace,
         })
@@ -217,6 +257,41 @@ pub fn without_package(exception: &str) -> &str {
     let class = exception.split(':').next().unwrap_or_default();
     let is_class = class.chars().all(|c| c.is_alphanumeric() || "._$".contains(c)) && !class.ends_with('.');
     &exception[class.rfind('.').filter(|_| is_class).map_or(0, |dot| dot + 1)..]
+}
+
+/// Returns the framework that has handled the last failure.
+fn last_convention(headers: &[Header<'_>]) -> Option<&'static Convention> {
+    let mut named = headers.iter().filter_map(|header| Some(origin_in(*header)?.0));
+    let last = named.clone().next_back()?;
+    match last.order {
+        Order::NewestLast => Some(last),
+        Order::NewestFirst | Order::Retries => named.find(|it| it.source == last.source),
+    }
+}
+
+/// Returns the headers before the first one that `convention` repeats. A later set must not supply what the first
+/// lacks, such as the cause of an exception.
+fn first_set<'a>(headers: &'a [Header<'a>], convention: &Convention) -> &'a [Header<'a>] {
+    let topic = format!("{}topic", convention.origin);
+    let repeated_at = |name: &str| {
+        let mut indexes = (0..headers.len()).filter(|index| !name.is_empty() && headers[*index].0 == name.as_bytes());
+        indexes.nth(1)
+    };
+
+    let names = convention.exceptions.iter().flatten().copied().chain([topic.as_str()]);
+    &headers[..names.filter_map(repeated_at).min().unwrap_or(headers.len())]
+}
+
+fn last_value<'a>(headers: &[Header<'a>], name: &str) -> Option<&'a [u8]> {
+    headers.iter().rfind(|(it, _)| !name.is_empty() && *it == name.as_bytes())?.1
+}
+
+fn text(headers: &[Header<'_>], name: &str) -> Option<String> {
+    last_value(headers, name).map(|value| String::from_utf8_lossy(value).into_owned())
+}
+
+fn integer(headers: &[Header<'_>], name: &str) -> Option<i64> {
+    binary_number(name.as_bytes(), last_value(headers, name)?).or_else(|| text(headers, name)?.parse().ok())
 }
 
 /// Returns the topic that `header` names as a record's origin, if it is such a header.
@@ -310,6 +385,24 @@ mod tests {
         let letter = letter.unwrap();
         assert_eq!((letter.topic.as_str(), letter.partition, letter.offset), ("third", None, Some(4712)));
         assert!(letter.has_added("retry_topic-attempts") && !letter.has_added("__connect.errors.topic"));
+    }
+
+    #[test]
+    fn quarkus_puts_the_last_failure_first() {
+        let parse_text = |prefix: &str, text: &str| {
+            let pairs = text.split(' ').map(|pair| pair.split_once('=').unwrap());
+            let pairs = Vec::from_iter(pairs.map(|(name, value)| (format!("{prefix}{name}"), value)));
+            parse(&Vec::from_iter(pairs.iter().map(|(name, value)| (name.as_str(), value.as_bytes())))).unwrap()
+        };
+        let sets = "exception-class-name=New reason=new topic=second partition=1 offset=7 \
+                    exception-class-name=Old reason=old cause-class-name=Inner cause=older topic=first partition=0 offset=3";
+
+        let letter = parse_text("dead-letter-", sets);
+        assert_eq!((letter.cause.as_str(), letter.topic.as_str(), letter.offset), ("New: new", "second", Some(7)));
+
+        let letter = parse_text("delayed-retry-", &format!("{sets} count=0 count=1"));
+        assert_eq!((letter.cause.as_str(), letter.topic.as_str(), letter.offset), ("New: new", "first", Some(3)));
+        assert!(letter.attempts == Some(2) && letter.has_added("delayed-retry-count"), "{letter:?}");
     }
 
     #[test]
