@@ -47,7 +47,7 @@ pub(super) struct ChaosArgs {
     /// A topic that the program writes its results to. May be repeated
     #[arg(long, value_name = "TOPIC", requires = "input")]
     output: Vec<String>,
-    /// A topic for the inputs that the program rejects. May be repeated [default: an --output with a name like orders-dlt]
+    /// A topic for the inputs that the program rejects. May be repeated [default: an --output with dlt, dlq or dead-letter in its name]
     #[arg(long, value_name = "TOPIC", requires = "input")]
     dead_letter: Vec<String>,
     /// The sinks that each need every input: --output topics, `check` or `endpoint` [default: any one sink suffices]

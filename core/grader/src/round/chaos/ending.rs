@@ -6,6 +6,7 @@
 //! - no record was judged, or no output matched an input;
 //! - every input was dead-lettered, unless that topic is the only `--output`;
 //! - without `--require`, a sink other than that of the dead letters stayed empty, or two sinks share an input;
+//! - an input is excused only because a topic is named like one of dead letters;
 //! - without `--input` or idempotence, a send failed among equal records, so that a retry looks like the next record;
 //! - the application exited or fell behind, and left input unfinished;
 //! - the `--check` command failed, printed no ID of an input, or repeated an ID in a line that names several inputs;

@@ -5,9 +5,8 @@ use lab_common::sorted::SortedMap;
 use super::Chaos;
 use crate::round::state::{State, count};
 
-/// The words in the usual names of topics for failed records.
-const DEAD_LETTER_WORDS: [&str; 11] =
-    ["dlt", "dlq", "dead", "deadletter", "error", "errors", "failed", "invalid", "rejected", "parked", "poison"];
+/// The words that name only topics of dead letters. Others, such as `failed` and `rejected`, also name ordinary events.
+const DEAD_LETTER_WORDS: [&str; 4] = ["dlt", "dlq", "deadletter", "deadletters"];
 
 /// A place where the program's results end up.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,8 +36,19 @@ impl Sink {
         }
     }
 
-    fn is_named_for_failures(&self) -> bool {
-        self.name().to_lowercase().split(['.', '-', '_']).any(|word| DEAD_LETTER_WORDS.contains(&word))
+    /// Whether its name has one of those words, as `orders.dlt`, `ordersDLQ` and `dead-letter-orders` do.
+    fn is_named_for_dead_letters(&self) -> bool {
+        let mut spaced = String::new();
+        let mut previous = ' ';
+        for letter in self.name().chars() {
+            if letter.is_ascii_uppercase() && previous.is_ascii_lowercase() {
+                spaced.push(' ');
+            }
+            spaced.push(if letter.is_ascii_alphabetic() { letter.to_ascii_lowercase() } else { ' ' });
+            previous = letter;
+        }
+
+        spaced.replace("dead letter", "deadletter").split(' ').any(|word| DEAD_LETTER_WORDS.contains(&word))
     }
 }
 
@@ -78,7 +88,7 @@ impl Sinks {
             let purpose = match &sink {
                 _ if chaos.required.contains(&sink) => Purpose::Every,
                 Sink::Topic(name) if chaos.dead_letters.contains(name) => Purpose::DeadLetters,
-                _ if chaos.dead_letters.is_empty() && sink.is_named_for_failures() => Purpose::DeadLetters,
+                _ if chaos.dead_letters.is_empty() && sink.is_named_for_dead_letters() => Purpose::DeadLetters,
                 _ => Purpose::Part,
             };
             Tally { sink, purpose, copies: SortedMap::new() }
@@ -125,6 +135,11 @@ impl Sinks {
         if has_main && mains.all(|tally| tally.copies.is_empty()) {
             return Some("Every input was dead-lettered, so the run shows nothing. Give the program input that it accepts, with --value.".into());
         }
+        if let Some(name) = self.excused_by_name(chaos) {
+            return Some(format!(
+                "The verdict depends on whether {name} holds dead letters. If it does, name it with --dead-letter. Otherwise name the sinks that need every input with --require."
+            ));
+        }
         if !chaos.required.is_empty() {
             return None;
         }
@@ -147,6 +162,21 @@ impl Sinks {
             }
         }
         None
+    }
+
+    /// Returns a topic that only its name makes one of dead letters, if that role excuses an input. The input is then
+    /// missing from a required sink, or is in a second sink, where one copy may hide the loss of another.
+    fn excused_by_name(&self, chaos: &Chaos) -> Option<&str> {
+        let is_excused = |record: &usize| {
+            if chaos.required.is_empty() {
+                self.0.iter().filter(|tally| tally.of(*record) > 0).count() > 1
+            } else {
+                self.with(Purpose::Every).any(|tally| tally.of(*record) == 0)
+            }
+        };
+
+        let mut inferred = self.with(Purpose::DeadLetters).filter(|_| chaos.dead_letters.is_empty());
+        inferred.find(|tally| tally.copies.keys().any(is_excused)).map(|tally| tally.sink.name())
     }
 }
 
@@ -181,14 +211,32 @@ mod tests {
     };
 
     #[test]
+    fn a_name_does_not_excuse_an_input_in_two_sinks() {
+        for (dead_letters, is_doubted) in [(vec![], true), (vec!["in-dlq".to_owned()], false)] {
+            let outputs = vec!["rows".into(), "in-dlq".into()];
+            let chaos = Chaos { outputs, dead_letters, allows_duplicates: true, ..fed() };
+            let mut sinks = Sinks::new(&chaos);
+            for name in &chaos.outputs {
+                sinks.add(&Sink::Topic(name.clone()), 0);
+            }
+            assert_eq!(sinks.doubt(&chaos).is_some(), is_doubted);
+        }
+    }
+
+    #[test]
     fn no_sink_hides_what_another_lacks() {
-        // Each digit is a copy of that input.
+        // Each digit is a copy of that input. The topic `declared` is named with --dead-letter.
         for (contents, required, expected, words) in [
             ("rows=012 bills=01", "", Inconclusive, "--require rows,bills"),
             ("rows=012 bills=012", "rows bills", Passed, "arrived once"),
             ("rows=012 bills=01", "rows bills", Failed, "chaos-3"),
             ("rows=0122 bills=012", "rows bills", Failed, "more than once"),
-            ("rows=012 bills=01 in.DLT=2", "rows bills", Passed, "arrived once"),
+            ("rows=012 bills=01 declared=2", "rows bills", Passed, "arrived once"),
+            ("rows=012 bills=01 in.DLT=2", "rows bills", Inconclusive, "name it with --dead-letter"),
+            ("rows=012 bills=01 bill-failed=2", "rows bills", Failed, "chaos-3"),
+            ("rows=012 payment-failed=01", "", Inconclusive, "--require rows,payment-failed"),
+            ("rows=012 ordersDLQ= DeadLetterQueue= dead-letters-2=", "", Passed, "arrived once"),
+            ("rows=012 midlt=", "", Inconclusive, "No input reached midlt"),
             ("rows=012 large=1", "rows", Passed, "arrived once"),
             ("eu=01 us=2 in-dlq=", "", Passed, "arrived once"),
             ("bills=012 in.dlt=2", "", Failed, "more than once"),
@@ -200,7 +248,8 @@ mod tests {
             let sinks = Vec::from_iter(contents.split(' ').map(|it| it.split_once('=').unwrap()));
             let outputs = sinks.iter().map(|(name, _)| name.to_string()).collect();
             let required = required.split_whitespace().map(|name| Sink::Topic(name.into())).collect();
-            let chaos = Chaos { outputs, required, ..fed() };
+            let dead_letters = Vec::from_iter(contents.contains("declared").then(|| "declared".to_owned()));
+            let chaos = Chaos { outputs, required, dead_letters, ..fed() };
             let lab = started(&chaos, 1, 3);
             let mut state = lab.state();
             for (name, copies) in sinks {
