@@ -309,6 +309,13 @@ impl Cluster {
                 connections.add_broker(id.0, &endpoint.host, endpoint.port.into());
             }
             let dirs = connections.broker(id.0)?.call(&DescribeLogDirsRequest { topics: Some(Vec::new()) })?;
+            if dirs.error_code != 0 {
+                return Err(kafka_error(
+                    &format!("cannot find out whether broker {id} is cordoned"),
+                    dirs.error_code,
+                    None,
+                ));
+            }
             brokers.cordoned.extend(dirs.results.iter().any(|dir| dir.is_cordoned).then_some(id));
             brokers.live.insert(id, racks.remove(&id.0).flatten());
         }

@@ -122,6 +122,7 @@ pub(super) fn export(bootstrap: &Bootstrap, names: &[String]) -> Outcome {
     let cluster = &mut connect(&bootstrap.target()?);
     let csv: String =
         names.iter().map(|group| groups::export(cluster, group, names.len() > 1)).collect::<Outcome<_>>()?;
+    groups::hidden_offsets_note(cluster).inspect(|note| print::note(note));
     print!("{csv}");
     Ok(())
 }

@@ -17,7 +17,7 @@ use lab_runtime::view::GroupType;
 
 use crate::{
     base::failure::{Failure, Outcome},
-    client::admin::{Client, Connections},
+    client::admin::{Client, Connections, kafka_error, permissions::Hidden},
 };
 
 fn is_share(group: &GroupDescription) -> bool {
@@ -33,8 +33,11 @@ pub(crate) fn find(cluster: &mut Connections, group: &str, coordinator: i32) -> 
     }
     // The group is not a consumer group, but ListGroups has groups of every type (KIP-1043).
     let (to, request) = (Destination::Broker(coordinator), ListGroupsRequest::default());
-    let listed = cluster.request("listGroups", to, &request, |response| response.error_code)?.groups;
-    let Some(listed) = listed.into_iter().find(|listed| listed.group_id == group) else { return Ok(None) };
+    let listed = cluster.request("listGroups", to, &request, |response| response.error_code)?;
+    if listed.error_code != 0 {
+        return Err(kafka_error(&format!("cannot find the type of group {group}"), listed.error_code, None));
+    }
+    let Some(listed) = listed.groups.into_iter().find(|listed| listed.group_id == group) else { return Ok(None) };
     Ok(match Kind::of(&listed.group_type, &listed.protocol_type) {
         Kind::Share => Some(admin::describe_share_group(cluster, group, coordinator)?),
         Kind::Streams => streams::describe(cluster, group, coordinator)?,
@@ -112,14 +115,21 @@ pub(crate) fn offsets(cluster: &mut Connections, group: &str) -> Outcome<Offsets
 pub(crate) fn export(cluster: &mut Connections, group: &str, names_group: bool) -> Outcome<String> {
     let offsets = offsets(cluster, group)?;
     if offsets.is_empty() {
-        return Err(no_offsets(group));
+        return Err(no_offsets(cluster, group));
     }
     let line = |(name, offset): (_, &i64)| admin::OffsetsFile::line(names_group.then_some(group), name, *offset);
     Ok(offsets.iter().map(line).collect())
 }
 
-fn no_offsets(group: &str) -> Failure {
-    Failure::new(format!("group {group} has no committed offsets"))
+/// Returns a warning if ACLs may hide some of a group's offsets, which OffsetFetch leaves out without an error.
+pub(crate) fn hidden_offsets_note(cluster: &mut Connections) -> Option<String> {
+    let note = "If the group has offsets in topics that this login may not describe, they are left out.";
+    (Hidden::in_cluster(cluster) != Hidden::Nothing).then(|| note.into())
+}
+
+fn no_offsets(cluster: &mut Connections, group: &str) -> Failure {
+    let limit = hidden_offsets_note(cluster).map_or("", |_| " in the topics that this login may describe");
+    Failure::new(format!("group {group} has no committed offsets{limit}"))
 }
 
 /// Looks up the leader of each of `partitions`. A partition whose leader is not a live broker is omitted.

@@ -20,11 +20,11 @@ use lab_protocol::wire::{
 };
 use lab_runtime::view::GroupType;
 
-use super::{Progress, find, is_share, leaders, no_offsets};
+use super::{Progress, find, hidden_offsets_note, is_share, leaders, no_offsets};
 use crate::{
     base::failure::{Failure, Outcome},
     client::{
-        admin::{Connections, kafka_error},
+        admin::{Connections, kafka_error, permissions::check_may_commit},
         records::offsets::{check_partition, topic},
     },
 };
@@ -57,7 +57,7 @@ pub(crate) fn plan(cluster: &mut Connections, group: &str, scope: Scope<'_>, tar
             partitions = chosen.map(|index| TopicPartition::new(name, index)).collect();
         }
         if partitions.is_empty() {
-            return Err(no_offsets(group).next("Name a topic with --topic."));
+            return Err(no_offsets(cluster, group).next("Name a topic with --topic."));
         }
         let committed =
             offsets.iter().map(|(name, &offset)| (name.clone(), CommittedOffset { offset, leader_epoch: None }));
@@ -73,7 +73,10 @@ pub(crate) fn plan(cluster: &mut Connections, group: &str, scope: Scope<'_>, tar
         });
         let plan =
             Plan { group: group.into(), is_relative: matches!(target, ResetTarget::Shift(_)), ..Plan::default() };
-        let plan = fill(cluster, plan, requested.collect(), &offsets)?;
+        let mut plan = fill(cluster, plan, requested.collect(), &offsets)?;
+        if scope.topic.is_none() {
+            plan.notes.extend(hidden_offsets_note(cluster));
+        }
         Ok(Plan { moving: moving_target(scope, target), ..plan })
     })
 }
@@ -232,6 +235,9 @@ fn name_of(change: &Change) -> TopicPartition {
 
 /// Returns the changes that `plan` makes now to the group's `current` offsets, or fails if the plan is out of date.
 fn resolve(cluster: &mut Connections, plan: &Plan, current: &Offsets) -> Outcome<Vec<Change>> {
+    let topics = BTreeSet::from_iter(plan.changes.iter().map(|it| it.topic.as_str()));
+    check_may_commit(cluster, &Vec::from_iter(topics))?;
+
     let mut offsets: Offsets = plan.changes.iter().map(|it| (name_of(it), it.to)).collect();
     if let Some(moving) = &plan.moving {
         let partitions: BTreeSet<TopicPartition> = offsets.into_keys().collect();

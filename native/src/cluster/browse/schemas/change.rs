@@ -30,8 +30,10 @@ fn check(session: &mut Session, CheckSchema(request): CheckSchema) -> Outcome<Sc
     let subject = &request.subject;
     let schema = registry.parse_text(format, &request.text, &references).map_err(rejected)?;
     let mut warnings = schema.unchecked_declarations();
-    let alias = registry.current_alias(subject).ok().flatten();
-    warnings.extend(alias.map(|other| format!("This subject is an alias, so the schema is registered under {other}.")));
+    warnings.extend(match registry.current_alias(subject) {
+        Ok(alias) => alias.map(|other| format!("This subject is an alias, so the schema is registered under {other}.")),
+        Err(error) => Some(format!("It is unknown whether this subject is an alias of another: {error}")),
+    });
     let versions = match registry.versions(subject) {
         Err(error) if error.is_not_found() => Vec::new(),
         versions => versions?,
@@ -54,7 +56,9 @@ fn check(session: &mut Session, CheckSchema(request): CheckSchema) -> Outcome<Sc
 /// Describes how `schema` and the latest version can fail to read each other's data, where the level requires that they
 /// can. The lab's own rules find these risks, because Confluent's registry reports none.
 fn risks(registry: &Client, subject: &str, schema: &Schema, latest: i32) -> Outcome<Vec<String>> {
-    let Ok(stored) = Loaded::load(registry, subject, latest)?.schema else { return Ok(Vec::new()) };
+    let Ok(stored) = Loaded::load(registry, subject, latest)?.schema else {
+        return Ok(vec![format!("The lab cannot parse version {latest}, so only the registry has compared it.")]);
+    };
     let policy = registry.policy(subject)?;
     let mut all = Vec::new();
     for direction in registry.compatibility(subject)?.directions() {
