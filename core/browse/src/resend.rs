@@ -46,7 +46,7 @@ pub struct Resend {
     pub if_different: Option<Contents>,
     /// What to do with a record whose key has a newer value.
     pub if_superseded: Option<Treatment>,
-    /// What to do with a record that seems to have been sent before.
+    /// What to do with a record that has been sent before.
     pub if_sent: Option<Treatment>,
     /// The Unix time and the position at which the preview or run began that this request continues.
     pub began: Option<(i64, Cursor)>,
@@ -220,6 +220,12 @@ pub struct Run {
     pub sent: Routes,
     /// The number of records that got no response. They may have been stored, and `rest` sends them again.
     pub unconfirmed: u64,
+    /// The number of records that were sent although an earlier run had sent them.
+    #[serde(default)]
+    pub sent_before: u64,
+    /// Whether it waits for the end of another run that reads the same topic.
+    #[serde(default)]
+    pub is_waiting: bool,
     /// The destination's topic, partition and offset of the last acknowledged record.
     pub last: Option<(String, i32, i64)>,
     /// The request that sends exactly the other records. It is `None` once the run has finished.
@@ -249,10 +255,11 @@ impl Run {
         let sent = self.sent.records();
         let part = format!("{} of {}", crate::groups::number(sent as i64), count(self.planned));
         let summary = match self.state {
+            RunState::Running if self.is_waiting => "Waiting for another run that reads this topic.".into(),
             RunState::Running => format!("Sent {part} so far."),
             RunState::Finished if sent == self.planned => format!("Sent {}.", count(sent)),
             RunState::Finished => {
-                format!("Sent {part}. The others were no longer in the topic, or were superseded meanwhile.")
+                format!("Sent {part}. The others were no longer in the topic, or were superseded or sent meanwhile.")
             }
             RunState::Stopped => format!("Stopped after sending {part}."),
             RunState::Failed(_) => format!("Failed after sending {part}."),

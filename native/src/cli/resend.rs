@@ -87,10 +87,10 @@ pub(super) struct ResendArgs {
     /// What to send for a dead letter that differs from its original record [default: nothing is sent]
     #[arg(long, value_name = "WHICH", value_parser = either(Contents::NAMES, Contents::ALL))]
     if_different: Option<Contents>,
-    /// What to do with a record whose key has a newer value [default: nothing is sent if the topic is compacted]
+    /// What to do with a record whose key has a newer value [default: nothing is sent if the topic may be compacted]
     #[arg(long, value_name = "ACTION", value_parser = either(Treatment::NAMES, Treatment::ALL))]
     if_superseded: Option<Treatment>,
-    /// What to do with a dead letter whose topic has since received an equal record [default: nothing is sent]
+    /// What to do with a record that an earlier run has sent [default: nothing is sent if it is a dead letter that goes back]
     #[arg(long, value_name = "ACTION", value_parser = either(Treatment::NAMES, Treatment::ALL))]
     if_sent: Option<Treatment>,
     /// The beginning of the interrupted run that this one continues, as that run printed it
@@ -163,6 +163,10 @@ pub(super) fn run(args: &ResendArgs) -> Outcome {
     } else {
         let signal = catch_signals()?;
         let run = send(&target, Run::new(preview.fixed(&request), planned), &decoder, &signal);
+        if run.sent_before > preview.sent_before {
+            let count = run.sent_before - preview.sent_before;
+            print::note(&format!("Duplicates: another run has meanwhile sent {count} of the same record(s)."));
+        }
         return report(args, &run, &connection, signal.load(Ordering::Relaxed));
     }
     Ok(())
@@ -238,11 +242,18 @@ fn check(args: &ResendArgs, preview: &Preview) -> Outcome {
         }
     }
     if !preview.obstacles.is_empty() {
-        let steps = BTreeSet::from_iter(preview.obstacles.iter().map(|obstacle| next_step(obstacle.choice)));
+        preview
+            .unrecorded
+            .iter()
+            .for_each(|why| print::note(&format!("The record of earlier runs cannot be used: {why}.")));
+        let steps = BTreeSet::from_iter(preview.obstacles.iter().map(|obstacle| next_step(args, obstacle.choice)));
         return Err(Failure::new("nothing was sent").next(Vec::from_iter(steps).join(" ")));
     }
 
     preview.notes().iter().for_each(|note| print::note(note));
+    if preview.may_repeat() && args.if_sent.is_none() {
+        print::note("--if-sent skip leaves out what an earlier run has sent.");
+    }
     if let Some((partition, offset)) = args.record.filter(|_| preview.scanned == 0) {
         return Err(Failure::new(format!(
             "{}-{partition} has no record at offset {offset} that a read_committed consumer gets",
@@ -252,8 +263,15 @@ fn check(args: &ResendArgs, preview: &Preview) -> Outcome {
     Ok(())
 }
 
-fn next_step(choice: Option<Choice>) -> &'static str {
+fn next_step(args: &ResendArgs, choice: Option<Choice>) -> &'static str {
     match choice {
+        // Skipping needs knowledge that is missing.
+        Some(Choice::Superseded) if args.if_superseded.is_some() => {
+            "Use a login that may read the destination, select fewer records, or pass --if-superseded send."
+        }
+        Some(Choice::Sent) if args.if_sent.is_some() => {
+            "Leave those records out with --except, or pass --if-sent send."
+        }
         Some(Choice::Contents) => "Choose with --if-different original, or --if-different letter.",
         Some(Choice::Partition) => {
             "Pass --by-key for the partition that Java's producer chooses, or --keep-partitions."
@@ -287,9 +305,12 @@ fn catch_signals() -> Outcome<Arc<AtomicU8>> {
 fn send(target: &Target, run: Run, decoder: &Decoder, signal: &AtomicU8) -> Run {
     let bar = progress_bar(run.planned, "sent");
     let mut logged_at = Instant::now();
+    let mut was_waiting = false;
     let run = resend::send(target, run, decoder, &mut |run| {
         bar.set_position(run.sent.records());
-        if bar.is_hidden() && logged_at.elapsed() >= LOG_INTERVAL {
+        let begins_to_wait = run.is_waiting && !was_waiting;
+        was_waiting = run.is_waiting;
+        if begins_to_wait || bar.is_hidden() && logged_at.elapsed() >= LOG_INTERVAL {
             print::note(&run.summary());
             logged_at = Instant::now();
         }
@@ -314,7 +335,9 @@ fn report(args: &ResendArgs, run: &Run, connection: &Connection, signal_status: 
         RunState::Failed(why) => Failure::new(why.clone()),
         RunState::Stopped => Failure::new("interrupted").with_code(signal_status),
         RunState::Finished if run.sent.records() < run.planned => {
-            return Err(Failure::new("records were deleted or superseded between the preview and their turn"));
+            return Err(Failure::new(
+                "records were deleted, superseded or sent by another run between the preview and their turn",
+            ));
         }
         RunState::Running | RunState::Finished => return Ok(()),
     };

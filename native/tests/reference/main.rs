@@ -22,6 +22,7 @@ mod metrics;
 mod page;
 mod pages;
 mod processors;
+mod resend;
 mod routes;
 mod scenarios;
 mod source;

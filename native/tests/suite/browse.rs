@@ -5,8 +5,10 @@
 mod access;
 mod formats;
 mod groups;
+mod ledger;
 mod misreading;
 mod originals;
+mod permissions;
 mod records;
 mod resend;
 mod schemas;

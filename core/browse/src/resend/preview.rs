@@ -39,11 +39,19 @@ pub struct Preview {
     pub repeated: u64,
     /// The number of records that are left out by the user's choice.
     pub skipped: u64,
+    /// The number of those that are left out only because their destination has received an equal record.
+    pub presumed: u64,
+    /// The number of records that are sent although an earlier run has sent them.
+    pub sent_before: u64,
+    /// The number of records that are sent although their destination has received an equal record.
+    pub lookalikes: u64,
+    /// The reason why the record of earlier runs cannot be read or written.
+    pub unrecorded: Option<String>,
     /// The number of records that are sent after a newer record of their key.
     pub overtaken: u64,
     /// The number of the destinations' records that have been read.
     pub searched: u64,
-    /// The number of records that could not be compared with all later ones of their destination.
+    /// The number of records of which neither the record of earlier runs nor the destination shows whether they were sent.
     pub unsearched: u64,
     /// Set in the last response.
     pub readers: Option<Readers>,
@@ -182,6 +190,10 @@ impl Preview {
         self.uncompared += later.uncompared;
         self.repeated += later.repeated;
         self.skipped += later.skipped;
+        self.presumed += later.presumed;
+        self.sent_before += later.sent_before;
+        self.lookalikes += later.lookalikes;
+        self.unrecorded = self.unrecorded.take().or(later.unrecorded);
         self.overtaken += later.overtaken;
         self.unsearched += later.unsearched;
         self.difference = self.difference.take().or(later.difference);
@@ -210,6 +222,11 @@ impl Preview {
         Resend { began, topic_id: Some(self.topic_id.clone()), until: Some(self.until.clone()), ..request.clone() }
     }
 
+    /// Whether records are sent that an earlier run has sent, or may have.
+    pub fn may_repeat(&self) -> bool {
+        self.sent_before + self.lookalikes > 0
+    }
+
     /// Returns a sentence for each effect that the routes do not show.
     pub fn notes(&self) -> Vec<String> {
         let mut notes = Vec::from_iter(held_back_note(self.held_back));
@@ -223,11 +240,20 @@ impl Preview {
             ),
             (self.repeated, "dead letter", "Left out:", " with the same original as an earlier one"),
             (self.skipped, "record", "Left out:", ", superseded or sent before"),
+            (self.presumed, "record", "For", " of those, the only evidence is an equal record in the destination"),
+            (self.sent_before, "record", "Duplicates:", " that an earlier run has already sent"),
+            (
+                self.lookalikes,
+                "record",
+                "Possible duplicates: for",
+                ", the destination has since received an equal one, perhaps from an earlier run that was not recorded",
+            ),
             (self.overtaken, "record", "Out of order:", " will follow a newer record of the same key"),
             (self.unsearched, "record", "For", ", it is unknown whether an earlier run has sent the same"),
         ] {
             notes.extend((count > 0).then(|| format!("{before} {}{after}.", counted(count as i64, noun))));
         }
+        notes.extend(self.unrecorded.as_ref().map(|why| format!("This run cannot be recorded: {why}.")));
         notes.extend(self.readers.as_ref().filter(|_| !self.routes.0.is_empty()).map(Readers::note));
         if self.stripped > 0 {
             notes.push("The headers that describe the failure are removed, and other headers are kept.".into());

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use lab_client::{
     client::Record as NewRecord,
-    tool::admin::{TOPIC, describe_configs},
+    tool::admin::{TOPIC, Transport, describe_configs},
 };
 use lab_common::sorted::SortedMap;
 use lab_protocol::wire::error::ErrorCode;
@@ -24,10 +24,15 @@ pub(super) struct Destination {
     pub(super) partitions: usize,
     /// The topic's `max.message.bytes`, if the login may read its settings. Otherwise only the broker checks it.
     max_bytes: Option<usize>,
-    pub(super) is_compacted: bool,
+    /// `None` if the login may not read the topic's settings.
+    pub(super) is_compacted: Option<bool>,
 }
 
 impl Destination {
+    pub(super) fn may_be_compacted(self) -> bool {
+        self.is_compacted != Some(false)
+    }
+
     /// Finds what the broker would reject. In a run, later records could overtake the rejected one.
     pub(super) fn check(self, topic: &str, record: &NewRecord) -> Result<(), String> {
         match (record.partition, self.max_bytes) {
@@ -38,7 +43,9 @@ impl Destination {
                 Err(format!("it is larger than max.message.bytes={max} of {topic}"))
             }
             // `LogValidator.validateKey`
-            _ if self.is_compacted && record.key.is_none() => Err(format!("it has no key, and {topic} is compacted")),
+            _ if self.is_compacted == Some(true) && record.key.is_none() => {
+                Err(format!("it has no key, and {topic} is compacted"))
+            }
             _ => Ok(()),
         }
     }
@@ -66,12 +73,12 @@ impl Destinations {
         let destination = match offsets::topic(cluster, name) {
             Ok(topic) if offsets::is_internal(&topic) => Err(format!("{name} is an internal topic")),
             Ok(topic) => {
-                let settings = describe_configs(cluster, TOPIC, name, false).unwrap_or_default();
-                let setting = |name: &str| settings.iter().find(|it| it.name == name)?.value.as_deref();
+                let settings = cluster.retrying(|cluster| describe_configs(cluster, TOPIC, name, false)).ok();
+                let setting = |name: &str| settings.as_ref()?.iter().find(|it| it.name == name)?.value.as_deref();
                 Ok(Destination {
                     partitions: topic.partitions.len(),
                     max_bytes: setting("max.message.bytes").and_then(|bytes| bytes.parse().ok()),
-                    is_compacted: setting("cleanup.policy").is_some_and(|policy| policy.contains("compact")),
+                    is_compacted: setting("cleanup.policy").map(|policy| policy.contains("compact")),
                 })
             }
             Err(failure) if failure.kafka_error == Some(ErrorCode::UnknownTopicOrPartition) => {

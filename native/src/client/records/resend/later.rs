@@ -1,7 +1,9 @@
-//! Indexes what a destination has received since a record failed: newer values of its key, and copies of it.
+//! Finds what a destination has received since a record failed: newer values of its key, and records equal to it.
+//!
+//! Only the keys of the selected records are indexed, so memory does not depend on the size of the destination.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     hash::{BuildHasher, Hash, RandomState},
     ops::Range,
     time::Instant,
@@ -16,11 +18,11 @@ use super::{
 };
 use crate::client::{
     admin::Connections,
-    records::{Decoder, Query, Scan, Start, Step, user_clock},
+    records::{Decoder, Entry, Query, Scan, Start, Step, user_clock},
 };
 
-/// The most entries in all indexes, at which they take about 250 MiB.
-const MAX_ENTRIES: usize = 6_000_000;
+/// The most selected records that are looked for. For the others, a search is incomplete.
+const MAX_RECORDS: usize = 2_000_000;
 
 /// Makes 128-bit hashes, so that memory does not depend on the size of the records.
 #[derive(Default)]
@@ -41,6 +43,18 @@ pub(super) struct Last {
 
 const NONE: Last = Last { offset: -1, timestamp: -1 };
 
+/// A record with the key and value of a selected one, from a producer of the kind that `resend` uses: idempotent, but
+/// not transactional.
+#[derive(Clone, Copy)]
+pub(super) struct Lookalike {
+    pub(super) offset: i64,
+    pub(super) timestamp: i64,
+    pub(super) producer_id: i64,
+    /// Whether it is one of the first two records of its producer in the partition.
+    is_opening: bool,
+}
+
+#[derive(Clone, Copy)]
 pub(super) struct Lookup<'a> {
     pub(super) topic: &'a str,
     pub(super) partition: i32,
@@ -55,8 +69,21 @@ pub(super) struct Lookup<'a> {
 pub(super) struct Found {
     pub(super) key: Last,
     pub(super) copy: Last,
-    /// Whether every record from [`Lookup::from`] on has been read.
+    pub(super) lookalike: Option<Lookalike>,
+    /// Whether every record from [`Lookup::from`] on has been examined.
     pub(super) is_complete: bool,
+    pub(super) is_unreadable: bool,
+    /// Whether the partition has never had a record.
+    pub(super) is_blank: bool,
+    /// The time since which all records that matter have been examined, and none was deleted before that.
+    examined_since_ms: i64,
+}
+
+impl Found {
+    /// Whether the search would have found a record that was written after the Unix time `at_ms`.
+    pub(super) fn reaches(&self, at_ms: i64) -> bool {
+        self.examined_since_ms <= at_ms
+    }
 }
 
 #[derive(Default)]
@@ -66,13 +93,21 @@ pub(super) struct Later {
     pub(super) scanned: u64,
     partitions: HashMap<(String, i32), Index>,
     hasher: Hasher,
-    entries: usize,
+    /// The hashes of the selected records.
+    wanted: HashSet<[u64; 2]>,
+    wanted_records: usize,
+    /// The number of each producer's lookalikes that are [opening](Lookalike::is_opening).
+    openings: HashMap<i64, u32>,
 }
 
 #[derive(Default)]
 struct Index {
     /// The records of each key, and those of each key and value.
     last: HashMap<[u64; 2], Last>,
+    /// The last one for each key and value.
+    lookalikes: HashMap<[u64; 2], Lookalike>,
+    /// The offset and the timestamp of the first record that has been read.
+    first: Option<(i64, i64)>,
     /// The offsets that have been read. It is `None` until the end is known.
     read: Option<Range<i64>>,
     is_stale: bool,
@@ -80,6 +115,20 @@ struct Index {
 }
 
 impl Later {
+    /// Adds a record to those that are looked for. All must be added before a destination's records are read.
+    pub(super) fn want(&mut self, contents: [Option<&[u8]>; 2]) {
+        if self.wanted_records < MAX_RECORDS {
+            self.wanted.extend(hashes(&self.hasher, contents));
+            self.wanted_records += 1;
+        }
+    }
+
+    /// Whether the producer of `lookalike` began with two different selected records. A run does, and an application
+    /// hardly ever.
+    pub(super) fn is_run(&self, lookalike: &Lookalike) -> bool {
+        self.openings.get(&lookalike.producer_id).is_some_and(|count| *count >= 2)
+    }
+
     /// Makes the next lookups in `topic` read what it has received meanwhile.
     pub(super) fn expire(&mut self, topic: &str) {
         for ((name, _), index) in &mut self.partitions {
@@ -103,9 +152,26 @@ impl Later {
             result => result?,
         }
 
-        let [key, copy] = hashes(&self.hasher, lookup.contents).map(|it| index.last.get(&it).copied().unwrap_or(NONE));
-        let is_read = index.read.as_ref().is_some_and(|read| read.start <= lookup.from);
-        Ok(Found { key, copy, is_complete: is_read && !index.is_unreadable })
+        let hashes = hashes(&self.hasher, lookup.contents);
+        let [key, copy] = hashes.map(|it| index.last.get(&it).copied().unwrap_or(NONE));
+        let is_blank = index.read == Some(0..0);
+        let is_examined = !index.is_unreadable && (is_blank || self.wanted.contains(&hashes[1]));
+        let examined_since_ms = match index.first {
+            _ if !is_examined => i64::MAX,
+            Some((offset, timestamp)) if offset > lookup.from => timestamp,
+            None if !is_blank => i64::MAX,
+            Some(_) | None => i64::MIN,
+        };
+
+        Ok(Found {
+            key,
+            copy,
+            lookalike: index.lookalikes.get(&hashes[1]).copied(),
+            is_complete: is_examined && index.read.as_ref().is_some_and(|read| read.start <= lookup.from),
+            is_unreadable: index.is_unreadable,
+            is_blank,
+            examined_since_ms,
+        })
     }
 
     /// Reads the offsets that `lookup` needs and `index` lacks: backward from its start, and forward from its end.
@@ -161,21 +227,48 @@ impl Later {
             && let Step::Match(entry) = scan.next(until)?
         {
             self.scanned += 1;
-            index.is_unreadable = entry.state == State::Corrupt || self.entries >= MAX_ENTRIES;
+            index.is_unreadable = entry.state == State::Corrupt;
+            if index.first.is_none_or(|(offset, _)| entry.offset < offset) {
+                index.first = Some((entry.offset, entry.timestamp));
+            }
             if entry.state == State::Aborted {
                 continue;
             }
 
-            for hash in hashes(&self.hasher, contents(&entry.record(&decoder))) {
+            let hashes = hashes(&self.hasher, contents(&entry.record(&decoder)));
+            let is_own = own_times.contains(&entry.timestamp);
+            for hash in hashes.into_iter().filter(|hash| self.wanted.contains(hash)) {
                 let last = index.last.entry(hash).or_insert(NONE);
-                self.entries += usize::from(last.offset < 0);
                 last.offset = last.offset.max(entry.offset);
-                if !own_times.contains(&entry.timestamp) {
+                if !is_own {
                     last.timestamp = last.timestamp.max(entry.timestamp);
                 }
             }
+            if !is_own && self.wanted.contains(&hashes[1]) {
+                self.add_lookalike(index, hashes[1], &entry);
+            }
         }
         scan.problems.pop().map_or(Ok(()), |(_, failure)| Err(failure.into()))
+    }
+
+    fn add_lookalike(&mut self, index: &mut Index, hash: [u64; 2], entry: &Entry) {
+        let Entry { offset, timestamp, ref batch, .. } = *entry;
+        let producer_id = batch.producer_id;
+        if producer_id < 0
+            || batch.is_transactional()
+            || index.lookalikes.get(&hash).is_some_and(|it| it.offset > offset)
+        {
+            return;
+        }
+
+        let is_opening = i64::from(batch.base_sequence) + (offset - batch.base_offset) < 2;
+        if is_opening {
+            *self.openings.entry(producer_id).or_default() += 1;
+        }
+        let replaced = index.lookalikes.insert(hash, Lookalike { offset, timestamp, producer_id, is_opening });
+        if let Some(replaced) = replaced.filter(|it| it.is_opening) {
+            *self.openings.entry(replaced.producer_id).or_default() -= 1;
+        }
     }
 }
 

@@ -2,8 +2,12 @@
 
 mod destination;
 mod later;
+mod ledger;
+mod lock;
 mod originals;
+mod page;
 mod readers;
+mod repeats;
 mod route;
 mod send;
 
@@ -14,9 +18,9 @@ use lab_browse::{
     resend::{Obstacle, Preview, Resend},
 };
 
-use self::route::{Router, Unsent};
+use self::route::{Pass, Router, Unsent};
 pub(crate) use self::send::send;
-use super::{Decoder, Query, Scan, Step, offsets, stream, user_clock};
+use super::{Decoder, Query, Scan, Step, offsets, stream};
 use crate::{
     base::failure::{Failure, Outcome},
     client::admin::{Connections, Target},
@@ -24,6 +28,9 @@ use crate::{
 
 /// The time for which a partition is retried before a preview or a run fails.
 const PATIENCE: Duration = Duration::from_secs(10);
+
+/// The beginning of the names of the groups that hold the ledgers and the locks. No topic's name has a colon.
+const GROUP_PREFIX: &str = "kafka-lab-resend:";
 
 /// The state of an unfinished preview. Without it, a continuation first reads the earlier records again.
 pub(crate) struct Unfinished {
@@ -53,10 +60,11 @@ pub(crate) fn preview(
         }
 
         let mut facts = Preview::default();
-        match router.route(&entry.record(decoder), &query.filter, &mut facts, until) {
+        match router.route(&entry.record(decoder), &mut facts, Pass { query: &query, decoder, until }) {
             Ok(routed) => facts.routes.add(&routed.record.topic, routed.record.partition, 1),
             Err(Unsent::Obstacle(reason, choice)) => facts.add_obstacle(Obstacle { reason, choice, records: 1, first }),
-            Err(Unsent::Repeated(_)) => facts = Preview { repeated: 1, ..Preview::default() },
+            Err(Unsent::Repeated(..)) => facts = Preview { repeated: 1, ..Preview::default() },
+            Err(Unsent::Presumed(_)) => facts = Preview { skipped: 1, presumed: 1, ..Preview::default() },
             Err(Unsent::Skipped) => facts = Preview { skipped: 1, ..Preview::default() },
             Err(Unsent::Failed(failure)) => return Err(failure),
             Err(Unsent::Paused) => {
@@ -87,6 +95,7 @@ pub(crate) fn preview(
         held_back: scan.held_back(),
         until: scan.ends(),
         began_ms: router.later.began_ms,
+        unrecorded: router.ledgers.problem(),
         readers: (scan.remaining() == 0 && !topics.is_empty()).then(|| readers::of(target, &topics)),
         ..preview
     };
@@ -97,7 +106,6 @@ pub(crate) fn preview(
 /// Returns a router that knows the originals of the dead letters which precede `request` in its run.
 fn router(target: &Target, request: &Resend, decoder: &Decoder) -> Outcome<Router> {
     let mut router = Router::new(target, request)?;
-    router.later.began_ms = request.began.as_ref().map_or_else(|| user_clock().now_ms, |(at_ms, _)| *at_ms);
     let Some((_, from)) = request.began.clone().filter(|(_, from)| *from != request.from) else { return Ok(router) };
 
     let mut cluster = Connections::new(target);

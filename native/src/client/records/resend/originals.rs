@@ -3,7 +3,11 @@
 //! A letter need not have that record's bytes. Kafka Streams frees them at its first send (`RecordCollectorImpl`), Spring
 //! serializes the listener's object again (`DeadLetterPublishingRecoverer`), and a share group copies none (KIP-1191).
 
-use std::{collections::HashMap, ops::Range, time::Instant};
+use std::{
+    collections::{HashMap, HashSet},
+    ops::Range,
+    time::Instant,
+};
 
 use lab_browse::{
     dead_letter::DeadLetter,
@@ -33,12 +37,22 @@ pub(super) struct Originals {
     /// For each partition, some offsets and all the records that they have.
     cached: HashMap<(String, i32), (Range<i64>, Vec<Entry>)>,
     bytes: usize,
+    /// The topics that the login may not read.
+    denied: HashSet<String>,
+}
+
+pub(super) enum Original<'a> {
+    Found(&'a Entry),
+    /// It is gone, or the letter does not name its position.
+    Missing,
+    /// The login may not read it.
+    Denied,
 }
 
 impl Originals {
-    /// Returns the record at the position that `letter` names, unless it is gone or the login may not read it.
-    pub(super) fn find(&mut self, cluster: &mut Connections, letter: &DeadLetter) -> Outcome<Option<&Entry>> {
-        let (Some(partition), Some(offset)) = (letter.partition, letter.offset) else { return Ok(None) };
+    /// Returns the record at the position that `letter` names.
+    pub(super) fn find(&mut self, cluster: &mut Connections, letter: &DeadLetter) -> Outcome<Original<'_>> {
+        let (Some(partition), Some(offset)) = (letter.partition, letter.offset) else { return Ok(Original::Missing) };
         let name = (letter.topic.clone(), partition);
 
         if self.cached.get(&name).is_none_or(|(offsets, _)| !offsets.contains(&offset)) {
@@ -46,7 +60,12 @@ impl Originals {
                 *self = Self::default();
             }
             let (end, entries) = match read(cluster, &letter.topic, partition, offset) {
-                Err(failure) if is_unreadable(&failure) => (i64::MAX, Vec::new()),
+                Err(failure) if is_unreadable(&failure) => {
+                    if failure.kafka_error == Some(ErrorCode::TopicAuthorizationFailed) {
+                        self.denied.insert(letter.topic.clone());
+                    }
+                    (i64::MAX, Vec::new())
+                }
                 result => result?,
             };
             self.bytes += entries.iter().map(|entry| entry.size() + size_of::<Entry>()).sum::<usize>();
@@ -54,7 +73,11 @@ impl Originals {
         }
 
         let entries = &self.cached[&name].1;
-        Ok(entries.binary_search_by_key(&offset, |entry| entry.offset).ok().map(|index| &entries[index]))
+        Ok(match entries.binary_search_by_key(&offset, |entry| entry.offset) {
+            Ok(index) => Original::Found(&entries[index]),
+            Err(_) if self.denied.contains(&letter.topic) => Original::Denied,
+            Err(_) => Original::Missing,
+        })
     }
 }
 

@@ -5,8 +5,9 @@ use std::time::{Duration, Instant};
 use lab_browse::resend::Readers;
 use lab_client::tool::admin::list_groups;
 
+use super::GROUP_PREFIX;
 use crate::client::{
-    admin::{Connections, Target},
+    admin::{Connections, Target, permissions::Hidden},
     groups,
 };
 
@@ -19,8 +20,9 @@ pub(super) fn of(target: &Target, topics: &[&str]) -> Readers {
     let deadline = Instant::now() + TIME_LIMIT;
     let Ok(listed) = list_groups(&mut cluster) else { return Readers { groups: Vec::new(), is_partial: true } };
 
-    let mut readers = Readers::default();
-    for (group, _) in listed {
+    let is_partial = Hidden::in_cluster(&mut cluster) == Hidden::TopicsAndGroups;
+    let mut readers = Readers { groups: Vec::new(), is_partial };
+    for (group, _) in listed.into_iter().filter(|(group, _)| !group.group_id.starts_with(GROUP_PREFIX)) {
         match (Instant::now() < deadline).then(|| groups::offsets(&mut cluster, &group.group_id)) {
             Some(Ok(offsets)) if offsets.keys().any(|it| topics.contains(&it.topic.as_str())) => {
                 readers.groups.push(group.group_id)

@@ -1,30 +1,40 @@
 //! Decides whether a stored record is sent again, and with which topic, partition, contents and headers.
 
-use std::{collections::HashSet, time::Instant};
+use std::{
+    collections::HashSet,
+    time::{Duration, Instant},
+};
 
 use bytes::Bytes;
 use lab_browse::{
     Filter,
     dead_letter::DeadLetter,
+    records::Cursor,
     resend::{Choice, Contents, Preview, Resend, Treatment},
 };
 use lab_client::client::{Record as NewRecord, partition_for_key};
 
 use super::{
+    PATIENCE,
     destination::{Destination, Destinations},
-    later::{Hasher, Later, Lookup},
-    originals::{self, Originals},
+    later::{Found, Hasher, Later, Lookup},
+    ledger::{Ledgers, Standing},
+    originals::{self, Original, Originals},
+    page::Mark,
 };
 use crate::{
     base::failure::{Failure, Outcome},
     client::{
         admin::{Connections, Target},
-        records::{Decoder, Record, offsets},
+        records::{Decoder, Query, Record, Scan, Start, Step, offsets, user_clock},
     },
 };
 
 /// The number of a topic's newest records among which an earlier run's are looked for. A compacted topic has no limit.
 const SEARCH_DEPTH: i64 = 1_000_000;
+
+/// The least time for which the selected records are surveyed before a pause.
+const SURVEY_SLICE: Duration = Duration::from_millis(200);
 
 /// The hash of an original record's position and contents.
 pub(super) type Identity = [u64; 2];
@@ -33,8 +43,10 @@ pub(super) type Identity = [u64; 2];
 pub(super) enum Unsent {
     /// A clause about the record, and the choice that would let it pass.
     Obstacle(String, Option<Choice>),
-    /// An earlier dead letter stands for the same original.
-    Repeated(Identity),
+    /// An earlier dead letter stands for the same original, which is in this topic.
+    Repeated(Identity, String),
+    /// The user has chosen to leave out what was sent, and this topic has an equal record that no ledger explains.
+    Presumed(String),
     /// The user has chosen to leave such a record out.
     Skipped,
     /// The time is up, and the record must be routed again.
@@ -61,6 +73,14 @@ impl From<Failure> for Unsent {
     }
 }
 
+/// The selected records, and the time at which routing one of them pauses.
+#[derive(Clone, Copy)]
+pub(super) struct Pass<'a> {
+    pub(super) query: &'a Query,
+    pub(super) decoder: &'a Decoder,
+    pub(super) until: Instant,
+}
+
 pub(super) struct Routed {
     pub(super) record: NewRecord,
     /// Set for a dead letter that goes back, and that names its original's position.
@@ -69,16 +89,63 @@ pub(super) struct Routed {
     /// Set for a dead letter that goes to its original topic.
     origin: Option<DeadLetter>,
     /// The timestamp of the original record, or else that of the stored one.
-    created_ms: i64,
+    pub(super) created_ms: i64,
+    pub(super) original_producer_id: Option<i64>,
+    pub(super) mark: Mark,
+}
+
+impl Routed {
+    /// Returns the offset of the original record, if it is still in the partition to which the record goes.
+    pub(super) fn original_offset(&self, facts: &Preview) -> Option<i64> {
+        self.named_offset().filter(|_| facts.compared > 0)
+    }
+
+    fn named_offset(&self) -> Option<i64> {
+        self.origin.as_ref().filter(|it| it.partition == self.record.partition)?.offset
+    }
+
+    /// Returns the search for the record in its partition, unless the producer chooses that.
+    pub(super) fn lookup(&self, facts: &Preview) -> Option<Lookup<'_>> {
+        let Self { record, destination, .. } = self;
+        Some(Lookup {
+            topic: &record.topic,
+            partition: record.partition?,
+            from: self.original_offset(facts).unwrap_or(0),
+            depth: if self.may_replace() { i64::MAX } else { SEARCH_DEPTH / destination.partitions as i64 },
+            contents: [record.key.as_deref(), record.value.as_deref()],
+        })
+    }
+
+    /// Whether compaction may keep the record instead of another value of its key.
+    fn may_replace(&self) -> bool {
+        self.record.key.is_some() && self.destination.may_be_compacted()
+    }
+}
+
+/// What a dead letter stands for.
+struct Followed {
+    record: NewRecord,
+    original_producer_id: Option<i64>,
+    mark: Mark,
+}
+
+/// The progress of collecting the keys of the selected records.
+enum Survey {
+    NotBegun,
+    At(Cursor),
+    Done,
 }
 
 pub(super) struct Router {
-    request: Resend,
+    pub(super) request: Resend,
+    target: Target,
     cluster: Connections,
     source_partitions: usize,
     pub(super) destinations: Destinations,
     originals: Originals,
     pub(super) later: Later,
+    survey: Survey,
+    pub(super) ledgers: Ledgers,
     seen: HashSet<Identity>,
     hasher: Hasher,
 }
@@ -91,29 +158,33 @@ impl Router {
             destinations.find(&mut cluster, topic)?.map_err(Failure::usage)?;
         }
 
+        let began_ms = request.began.as_ref().map_or_else(|| user_clock().now_ms, |(at_ms, _)| *at_ms);
+        let mut later = Later::default();
+        later.began_ms = began_ms;
         Ok(Self {
             request: request.clone(),
+            target: target.clone(),
             source_partitions: offsets::topic(&mut cluster, &request.topic)?.partitions.len(),
             cluster,
             destinations,
             originals: Originals::default(),
-            later: Later::default(),
+            later,
+            survey: Survey::NotBegun,
+            ledgers: Ledgers::new(target, &request.topic, began_ms)?,
             seen: HashSet::new(),
             hasher: Hasher::default(),
         })
     }
 
-    /// Returns what to send for a record that has passed `filter`, and adds to `facts` what a preview reports of it.
-    pub(super) fn route(
-        &mut self,
-        stored: &Record<'_>,
-        filter: &Filter,
-        facts: &mut Preview,
-        until: Instant,
-    ) -> Result<Routed, Unsent> {
-        let routed = self.compose(stored, filter, facts)?;
+    /// Returns what to send for a selected record, and adds to `facts` what a preview reports of it.
+    pub(super) fn route(&mut self, stored: &Record<'_>, facts: &mut Preview, pass: Pass<'_>) -> Result<Routed, Unsent> {
+        let routed = match self.compose(stored, &pass.query.filter, facts) {
+            // Its original may have expired since it was sent.
+            Err(Unsent::Obstacle(..)) if self.skips_as_sent(stored) => return Err(Unsent::Skipped),
+            routed => routed?,
+        };
         if let Some(identity) = routed.identity.filter(|it| self.seen.contains(it)) {
-            return Err(Unsent::Repeated(identity));
+            return Err(Unsent::Repeated(identity, routed.record.topic));
         }
 
         if self.request.doubles_topic() && routed.origin.is_none() {
@@ -123,8 +194,14 @@ impl Router {
                 "it is already in that topic, which would then have every record twice".into(),
             )?;
         }
-        if routed.identity.is_some() || routed.destination.is_compacted {
-            self.check_later(&routed, stored.timestamp, facts, until)?;
+        let repeat = self.check_repeat(&routed, stored, facts, pass);
+        if matches!(repeat, Err(Unsent::Skipped | Unsent::Presumed(_))) {
+            // Another letter of the same original must not go in its place.
+            self.seen.extend(routed.identity);
+        }
+        repeat?;
+        if routed.record.key.is_some() && (routed.identity.is_some() || routed.may_replace()) {
+            self.check_later(&routed, facts, pass)?;
         }
 
         self.seen.extend(routed.identity);
@@ -143,9 +220,69 @@ impl Router {
 
     /// Makes the next dead letters be compared with what their compacted topics have received meanwhile.
     pub(super) fn refresh(&mut self) {
-        for (name, _) in self.destinations.usable().filter(|(_, it)| it.is_compacted && !self.seen.is_empty()) {
+        if self.seen.is_empty() || !matches!(self.survey, Survey::Done) {
+            return;
+        }
+        for (name, _) in self.destinations.usable().filter(|(_, it)| it.may_be_compacted()) {
             self.later.expire(name);
         }
+    }
+
+    /// Looks for a record in its destination.
+    pub(super) fn search(&mut self, routed: &Routed, lookup: Lookup<'_>, pass: Pass<'_>) -> Result<Found, Unsent> {
+        // A copy to a new topic needs no survey.
+        if routed.identity.is_none() && matches!(self.survey, Survey::NotBegun) {
+            let found = self.later.find(&mut self.cluster, &Lookup { depth: 0, ..lookup }, pass.until)?;
+            if found.is_blank {
+                return Ok(found);
+            }
+        }
+
+        self.survey(pass)?;
+        self.later.find(&mut self.cluster, &lookup, pass.until)
+    }
+
+    /// Reads the selected records ahead, so that one search of a destination serves all of them.
+    fn survey(&mut self, pass: Pass<'_>) -> Result<(), Unsent> {
+        let query = match &self.survey {
+            Survey::NotBegun => pass.query.clone(),
+            Survey::At(cursor) => Query { from: Start::Cursor(cursor.clone()), ..pass.query.clone() },
+            Survey::Done => return Ok(()),
+        };
+        let mut cluster = Connections::new(&self.target);
+        let mut scan = Scan::start(&mut cluster, &query, pass.decoder, u64::MAX, PATIENCE)?;
+
+        let until = pass.until.max(Instant::now() + SURVEY_SLICE);
+        while let Step::Match(entry) = scan.next(until)? {
+            match self.compose(&entry.record(pass.decoder), &query.filter, &mut Preview::default()) {
+                Ok(Routed { record, .. }) => self.later.want([record.key.as_deref(), record.value.as_deref()]),
+                Err(failed @ Unsent::Failed(_)) => return Err(failed),
+                Err(_) => {}
+            }
+            if Instant::now() >= until {
+                break;
+            }
+        }
+        if let Some((_, failure)) = scan.problems.pop() {
+            return Err(failure.into());
+        }
+
+        if scan.remaining() > 0 {
+            self.survey = Survey::At(scan.later().0);
+            return Err(Unsent::Paused);
+        }
+        self.survey = Survey::Done;
+        Ok(())
+    }
+
+    /// Whether the user has chosen to leave out what was sent, and the ledger has `stored`.
+    fn skips_as_sent(&mut self, stored: &Record<'_>) -> bool {
+        let topic = self.request.to.clone().or_else(|| Some(stored.dead_letter()?.topic));
+        let is_usable = |topic: &String| self.destinations.usable().any(|(name, _)| name == topic);
+        let Some(topic) = topic.filter(is_usable).filter(|_| self.request.if_sent == Some(Treatment::Skip)) else {
+            return false;
+        };
+        matches!(self.ledgers.standing(&topic, (stored.partition, stored.offset)), Standing::Marked(_))
     }
 
     fn compose(&mut self, stored: &Record<'_>, filter: &Filter, facts: &mut Preview) -> Result<Routed, Unsent> {
@@ -161,10 +298,11 @@ impl Router {
         let destination = self.destinations.find(&mut self.cluster, &topic)??;
 
         // A dead letter that is parked in another topic stays as it is.
-        let mut record = match letter.as_ref().filter(|it| it.topic == topic || self.request.if_different.is_some()) {
+        let followed = match letter.as_ref().filter(|it| it.topic == topic || self.request.if_different.is_some()) {
             Some(letter) => self.follow(letter, stored, facts)?,
-            None => copy(stored)?,
+            None => Followed { record: copy(stored)?, original_producer_id: None, mark: Mark::Sent },
         };
+        let Followed { mut record, original_producer_id, mark } = followed;
         let origin = letter.filter(|letter| letter.topic == topic);
         facts.returning += u64::from(origin.is_some());
         if let Some(origin) = origin.as_ref().filter(|_| !self.request.keeps_headers) {
@@ -182,24 +320,37 @@ impl Router {
         // The contents count, because a topic that was created again has used its offsets twice.
         let position = origin.as_ref().and_then(|it| it.partition.zip(it.offset));
         let identity = position.map(|position| self.hasher.hash((&record.topic, position, &record.key, &record.value)));
-        Ok(Routed { record, identity, destination, origin, created_ms })
+        Ok(Routed { record, identity, destination, origin, created_ms, original_producer_id, mark })
     }
 
     /// Returns the record that the dead letter `stored` stands for, with the headers that describe its failure.
-    fn follow(&mut self, letter: &DeadLetter, stored: &Record<'_>, facts: &mut Preview) -> Result<NewRecord, Unsent> {
+    fn follow(&mut self, letter: &DeadLetter, stored: &Record<'_>, facts: &mut Preview) -> Result<Followed, Unsent> {
         let decoder = Decoder::default();
-        let found = self.originals.find(&mut self.cluster, letter)?.map(|entry| entry.record(&decoder));
-        let found = found.filter(|it| it.problem.is_none());
+        let entry = match self.originals.find(&mut self.cluster, letter)? {
+            Original::Found(entry) => Some(entry),
+            Original::Denied if self.request.if_different.is_none() => {
+                let reason =
+                    format!("it may differ from its original record, and the login may not read {}", letter.topic);
+                return Err(Unsent::Obstacle(reason, Some(Choice::Contents)));
+            }
+            Original::Missing | Original::Denied => None,
+        };
+        let found = entry.map(|entry| entry.record(&decoder)).filter(|it| it.problem.is_none());
         let differing = found.as_ref().filter(|it| originals::contents(it) != originals::contents(stored));
         let is_equal = differing.is_none();
 
         let chosen = originals::choose(stored, found.as_ref(), self.request.if_different);
-        facts.compared += u64::from(found.as_ref().is_some_and(|it| originals::is_plausible(stored, it)));
+        let is_plausible = found.as_ref().is_some_and(|it| originals::is_plausible(stored, it));
+        let original_producer_id = entry.filter(|_| is_plausible).map(|entry| entry.batch.producer_id);
+        facts.compared += u64::from(is_plausible);
         facts.uncompared += u64::from(found.is_none());
         let needs_choice = chosen.is_err() || self.request.if_different.is_some();
         facts.difference = differing.filter(|_| needs_choice).map(|it| originals::difference(stored, it));
         let is_restored = chosen? == Contents::Original;
-        let Some(found) = found.filter(|_| is_equal || is_restored) else { return Ok(copy(stored)?) };
+        let Some(found) = found.filter(|_| is_equal || is_restored) else {
+            let mark = if is_equal { Mark::Sent } else { Mark::Changed };
+            return Ok(Followed { record: copy(stored)?, original_producer_id, mark });
+        };
 
         // The other headers of a changed letter, such as Spring's `__TypeId__`, describe the changed bytes.
         let mut record = copy(&found)?;
@@ -208,7 +359,7 @@ impl Router {
         added.retain(|(name, _)| letter.has_added(name) || is_equal && record.headers.iter().all(|it| it.0 != *name));
         record.headers.extend(added);
         facts.restored += u64::from(is_restored);
-        Ok(record)
+        Ok(Followed { record, original_producer_id, mark: Mark::Sent })
     }
 
     fn partition(
@@ -238,52 +389,32 @@ impl Router {
         Ok(Some(number))
     }
 
-    /// Compares a record that failed at `failed_ms` with those that its destination has received since.
-    fn check_later(
-        &mut self,
-        routed: &Routed,
-        failed_ms: i64,
-        facts: &mut Preview,
-        until: Instant,
-    ) -> Result<(), Unsent> {
+    /// Compares a record with the later ones of its key in its destination.
+    fn check_later(&mut self, routed: &Routed, facts: &mut Preview, pass: Pass<'_>) -> Result<(), Unsent> {
         let Routed { record, destination, created_ms, .. } = routed;
-        let NewRecord { topic, partition: Some(partition), .. } = record else { return Ok(()) };
-        let Resend { if_sent, if_superseded, keeps_timestamps, keeps_partitions, .. } = self.request;
+        let Some(lookup) = routed.lookup(facts) else { return Ok(()) };
+        let Resend { if_superseded, keeps_partitions, .. } = self.request;
+        let topic = &record.topic;
+        let found = self.search(routed, lookup, pass)?;
 
         // Offsets order the records of one partition exactly. Elsewhere there are only timestamps.
-        let offset = routed.origin.as_ref().filter(|it| it.partition == Some(*partition)).and_then(|it| it.offset);
-        // If the original is gone, so is every older record of its key, and a new topic may have lower offsets.
-        let is_gone = offset.is_some() && facts.compared == 0;
-        let offset = offset.filter(|_| !is_gone);
-        let depth = if destination.is_compacted { i64::MAX } else { SEARCH_DEPTH / destination.partitions as i64 };
-        let contents = [record.key.as_deref(), record.value.as_deref()];
-        let lookup = Lookup { topic, partition: *partition, from: offset.unwrap_or(0), depth, contents };
-        let found = self.later.find(&mut self.cluster, &lookup, until)?;
-        facts.unsearched += u64::from(!found.is_complete);
-
-        let is_copy_later = found.copy.timestamp > failed_ms || keeps_timestamps && found.copy.timestamp == *created_ms;
-        if routed.identity.is_some() && found.copy.offset > offset.unwrap_or(-1) && is_copy_later {
-            treat(
-                if_sent,
-                Choice::Sent,
-                format!("{topic} has received an equal record since, perhaps from an earlier run"),
-            )?;
-        }
-
-        let is_key_newer = match offset {
+        let is_key_newer = match routed.original_offset(facts) {
             Some(offset) => found.key.offset > offset,
-            None if is_gone || routed.origin.is_some() && found.copy.offset >= 0 => found.key.timestamp >= 0,
+            // If the original is gone, so is every older record of its key, and a new topic may have lower offsets.
+            None if routed.named_offset().is_some() => found.key.timestamp >= 0,
+            None if routed.origin.is_some() && found.copy.offset >= 0 => found.key.timestamp >= 0,
             None => found.key.timestamp > *created_ms,
         };
-        let is_superseded = record.key.is_some() && is_key_newer && found.key.offset > found.copy.offset;
-        if destination.is_compacted && is_superseded {
-            treat(
-                if_superseded,
-                Choice::Superseded,
-                format!("it would replace a newer value of its key in the compacted topic {topic}"),
-            )?;
-        } else if destination.is_compacted && !found.is_complete && if_superseded != Some(Treatment::Send) {
-            let reason = format!("the compacted topic {topic} cannot be searched whole for a newer value of its key");
+        let is_superseded = is_key_newer && found.key.offset > found.copy.offset;
+        let table = match destination.is_compacted {
+            Some(_) => format!("the compacted topic {topic}"),
+            None => format!("{topic}, which may be compacted (reading its cleanup.policy needs DescribeConfigs)"),
+        };
+        if routed.may_replace() && is_superseded {
+            treat(if_superseded, Choice::Superseded, format!("it would replace a newer value of its key in {table}"))?;
+        } else if routed.may_replace() && !found.is_complete && if_superseded != Some(Treatment::Send) {
+            let why = if found.is_unreadable { "the topic cannot be read" } else { "too many records are selected" };
+            let reason = format!("it is unknown whether its key has a newer value in {table}, because {why}");
             return Err(Unsent::Obstacle(reason, Some(Choice::Superseded)));
         } else if is_superseded && if_superseded == Some(Treatment::Skip) {
             return Err(Unsent::Skipped);
@@ -292,11 +423,12 @@ impl Router {
 
         // Adding partitions moves keys. A hash alone does not show that, because clients have different partitioners.
         if let Some(partition) =
-            partition_of_key(record, *destination).filter(|it| it != partition && !keeps_partitions)
+            partition_of_key(record, *destination).filter(|it| *it != lookup.partition && !keeps_partitions)
         {
-            let there = self.later.find(&mut self.cluster, &Lookup { partition, from: 0, ..lookup }, until)?;
-            if there.key.timestamp > found.key.timestamp.max(*created_ms) {
-                let reason = format!("its key has since moved to another partition of {topic}");
+            let there = self.search(routed, Lookup { partition, from: 0, ..lookup }, pass)?;
+            if there.is_unreadable || there.key.timestamp > found.key.timestamp.max(*created_ms) {
+                let has = if there.is_unreadable { "may have" } else { "has since" };
+                let reason = format!("its key {has} moved to another partition of {topic}");
                 return Err(Unsent::Obstacle(reason, Some(Choice::Partition)));
             }
         }
@@ -305,7 +437,7 @@ impl Router {
 }
 
 /// Applies what the user has `chosen` for records of which `reason` holds.
-fn treat(chosen: Option<Treatment>, choice: Choice, reason: String) -> Result<(), Unsent> {
+pub(super) fn treat(chosen: Option<Treatment>, choice: Choice, reason: String) -> Result<(), Unsent> {
     match chosen {
         Some(Treatment::Send) => Ok(()),
         Some(Treatment::Skip) => Err(Unsent::Skipped),

@@ -9,10 +9,14 @@
 //!   leaves them out with `--except`.
 //! - The topic is deleted and created again: The run fails, because the offsets now hold other records.
 //! - You close the page: The server continues, and the topic's page shows the result until you dismiss it.
-//! - The process is killed: Only its last progress is known, and it may have sent more. Without a terminal, `resend`
-//!   prints its progress every 5 s.
+//! - The process is killed: The ledger has every window but the last, which it marks as doubtful. Without a terminal,
+//!   `resend` prints its progress every 5 s.
+//! - Another run reads the same topic: This one waits for it, and then finds in the ledger what that one has sent.
 
-use std::time::{Duration, Instant};
+use std::{
+    thread::sleep,
+    time::{Duration, Instant},
+};
 
 use lab_browse::{
     records::Cursor,
@@ -21,8 +25,12 @@ use lab_browse::{
 use lab_client::client::{Delivery, ProducerConfig, Record as NewRecord};
 
 use super::{
-    PATIENCE, check_source, query,
-    route::{Routed, Unsent},
+    PATIENCE, check_source,
+    ledger::{Ledgers, Place},
+    lock::Lock,
+    page::Mark,
+    query,
+    route::{Pass, Routed, Router, Unsent},
     router,
 };
 use crate::{
@@ -37,6 +45,7 @@ use crate::{
 /// The most records, bytes and time of reading in one window.
 const WINDOW: (usize, usize, Duration) = (500, 4 << 20, Duration::from_millis(200));
 const DELIVERY_TIMEOUT_MS: u64 = 15_000;
+const LOCK_RETRY_PAUSE: Duration = Duration::from_millis(300);
 
 /// Sends the rest of `run`, and returns its result. `on_progress` is called before each window, and stops the run
 /// by returning `false`.
@@ -46,6 +55,7 @@ pub(crate) fn send(target: &Target, mut run: Run, decoder: &Decoder, on_progress
         Ok(state) => state,
         Err(failure) => RunState::Failed(failure.one_line()),
     };
+    run.is_waiting = false;
     run.rest.take_if(|_| run.state == RunState::Finished);
     run
 }
@@ -57,75 +67,146 @@ async fn send_windows(
     run: &mut Run,
     on_progress: &mut dyn FnMut(&Run) -> bool,
 ) -> Outcome<RunState> {
+    // The ledger is read only under the lock. A login that may use neither sends without them.
+    let mut lock = loop {
+        if let Some(lock) = Lock::take(target, &request.topic).transpose() {
+            break lock;
+        }
+        run.is_waiting = true;
+        if !on_progress(run) {
+            return Ok(RunState::Stopped);
+        }
+        sleep(LOCK_RETRY_PAUSE);
+    };
+    run.is_waiting = false;
+
     let mut cluster = Connections::new(target);
     let query = query(&mut cluster, request)?;
     let mut router = router(target, request, decoder)?;
     let mut source = Connections::new(target);
     let mut scan = Scan::start(&mut cluster, &query, decoder, u64::MAX, PATIENCE)?;
     let mut sender = Sender::start(target)?;
-    let (max_records, max_bytes, max_time) = WINDOW;
     while on_progress(run) {
         router.refresh();
-        let mut window: Vec<Routed> = Vec::new();
-        // Each examined record, with the index in the window of the one that is sent for it.
-        let mut places = Vec::new();
-        let mut bytes = 0;
-        let until = Instant::now() + max_time;
-        while window.len() < max_records && bytes < max_bytes {
-            let Step::Match(entry) = scan.next(until)? else { break };
-            let place = (entry.partition, entry.offset);
-            if request.except.contains(entry.partition, entry.offset) {
-                continue;
-            }
-            match router.route(&entry.record(decoder), &query.filter, &mut Preview::default(), until) {
-                Ok(routed) => {
-                    places.push((place, window.len()));
-                    window.push(routed);
-                }
-                Err(Unsent::Repeated(identity)) => {
-                    places
-                        .extend(window.iter().position(|it| it.identity == Some(identity)).map(|index| (place, index)));
-                }
-                Err(Unsent::Skipped) => {}
-                Err(Unsent::Paused) => {
-                    scan.put_back(entry);
-                    break;
-                }
-                Err(Unsent::Obstacle(why, _)) => {
-                    return Err(Failure::new(format!("{}-{} offset {}: {why}", request.topic, place.0, place.1)));
-                }
-                Err(Unsent::Failed(failure)) => return Err(failure),
-            }
-            bytes += entry.size();
-            if Instant::now() >= until {
-                break;
-            }
-        }
-        if let Some((_, failure)) = scan.problems.pop() {
-            return Err(failure);
-        }
+        let window =
+            Window::read(&mut scan, &mut router, Pass { query: &query, decoder, until: Instant::now() + WINDOW.2 })?;
         // A fetch names the topic, so the records are the previewed ones only if its ID is still the same.
         check_source(&mut source, request)?;
-        if run.sent.records() + window.len() as u64 > run.planned {
+        if run.sent.records() + window.routed.len() as u64 > run.planned {
             return Err(Failure::new("more records match than in the preview").next("Preview them again."));
         }
 
-        let (is_sent, result) = sender.send(window.into_iter().map(|routed| routed.record).collect(), run).await;
+        window.announce(&mut router.ledgers, &mut lock)?;
+        let unconfirmed = run.unconfirmed;
+        let (is_sent, result) = sender.send(window.routed.iter().map(|it| it.record.clone()).collect(), run).await;
+        run.sent_before += window.sent_before;
         let rest = run.rest.as_mut().expect("the run has not finished");
-        advance(rest, scan.later().0, places.iter().map(|(place, index)| (*place, is_sent[*index])));
+        advance(rest, scan.later().0, window.places.iter().map(|(place, index)| (*place, is_sent[*index])));
+        let recorded = window.record(&mut router.ledgers, &is_sent, run.unconfirmed > unconfirmed);
+
         result.map_err(|(index, failure)| {
-            let ((partition, offset), _) = places.iter().find(|it| it.1 == index).expect("each record has a place");
+            let ((partition, offset), _) =
+                window.places.iter().find(|it| it.1 == index).expect("each record has a place");
             Failure::new(format!(
                 "{}-{partition} offset {offset} was not acknowledged: {}",
                 request.topic,
                 failure.one_line()
             ))
         })?;
+        recorded?;
         if scan.remaining() == 0 {
             return Ok(RunState::Finished);
         }
     }
     Ok(RunState::Stopped)
+}
+
+/// The records that are sent together.
+#[derive(Default)]
+struct Window {
+    routed: Vec<Routed>,
+    /// Each examined record, with the index of the one that is sent for it.
+    places: Vec<(Place, usize)>,
+    /// The records for which an earlier window or run has sent one, each with its destination.
+    settled: Vec<(String, Place)>,
+    /// The number of records that the ledger already has.
+    sent_before: u64,
+}
+
+impl Window {
+    fn read(scan: &mut Scan<'_>, router: &mut Router, pass: Pass<'_>) -> Outcome<Self> {
+        let (max_records, max_bytes, _) = WINDOW;
+        let mut window = Self::default();
+        let mut bytes = 0;
+        while window.routed.len() < max_records && bytes < max_bytes {
+            let Step::Match(entry) = scan.next(pass.until)? else { break };
+            let place = (entry.partition, entry.offset);
+            if router.request.except.contains(entry.partition, entry.offset) {
+                continue;
+            }
+
+            let mut facts = Preview::default();
+            match router.route(&entry.record(pass.decoder), &mut facts, pass) {
+                Ok(routed) => {
+                    window.places.push((place, window.routed.len()));
+                    window.routed.push(routed);
+                    window.sent_before += facts.sent_before;
+                }
+                Err(Unsent::Repeated(identity, topic)) => {
+                    match window.routed.iter().position(|it| it.identity == Some(identity)) {
+                        Some(index) => window.places.push((place, index)),
+                        None => window.settled.push((topic, place)),
+                    }
+                }
+                Err(Unsent::Presumed(topic)) => window.settled.push((topic, place)),
+                Err(Unsent::Skipped) => {}
+                Err(Unsent::Paused) => {
+                    scan.put_back(entry);
+                    break;
+                }
+                Err(Unsent::Obstacle(why, _)) => {
+                    return Err(Failure::new(format!("{}-{} offset {}: {why}", pass.query.topic, place.0, place.1)));
+                }
+                Err(Unsent::Failed(failure)) => return Err(failure),
+            }
+
+            bytes += entry.size();
+            if Instant::now() >= pass.until {
+                break;
+            }
+        }
+        scan.problems.pop().map_or(Ok(window), |(_, failure)| Err(failure))
+    }
+
+    /// Records that the window is about to be sent, so that the next run knows of it if this one is killed.
+    fn announce(&self, ledgers: &mut Ledgers, lock: &mut Outcome<Lock>) -> Outcome {
+        let destinations = self.places.iter().map(|(place, index)| (self.routed[*index].record.topic.as_str(), *place));
+        let in_flight = Vec::from_iter(destinations);
+
+        let mut topics = in_flight.iter().map(|it| it.0).chain(self.settled.iter().map(|it| it.0.as_str()));
+        if topics.any(|topic| ledgers.is_writable(topic)) {
+            lock.as_mut().map_err(|it| Failure::new(format!("cannot exclude other runs: {}", it.cause())))?.check()?;
+            ledgers.save(&in_flight)?;
+        }
+        Ok(())
+    }
+
+    /// Records the outcome. With `has_unconfirmed`, a record that was not acknowledged may still have been stored.
+    fn record(&self, ledgers: &mut Ledgers, is_sent: &[bool], has_unconfirmed: bool) -> Outcome {
+        for (place, index) in &self.places {
+            let Routed { record, mark, .. } = &self.routed[*index];
+            if is_sent[*index] {
+                ledgers.mark(&record.topic, *place, *mark);
+            } else if has_unconfirmed {
+                ledgers.doubt(&record.topic, *place);
+            }
+        }
+        for (topic, place) in &self.settled {
+            ledgers.mark(topic, *place, Mark::Sent);
+        }
+
+        if self.places.is_empty() && self.settled.is_empty() { Ok(()) } else { ledgers.save(&[]) }
+    }
 }
 
 /// Moves the start of `rest` to `next`, but not past a record that was not sent. The records that were sent beyond

@@ -73,7 +73,8 @@ pub(super) fn ResendDialog(ResendProps { selection, on_start, on_close }: &Resen
 
     // A decision keeps its control after it has removed its obstacle.
     let offered = use_mut_ref(Vec::new);
-    for choice in complete.iter().flat_map(|preview| &preview.obstacles).filter_map(|obstacle| obstacle.choice) {
+    let needed = complete.iter().flat_map(|preview| &preview.obstacles).filter_map(|obstacle| obstacle.choice);
+    for choice in needed.chain(complete.is_some_and(Preview::may_repeat).then_some(Choice::Sent)) {
         if !offered.borrow().contains(&choice) {
             offered.borrow_mut().push(choice);
         }
