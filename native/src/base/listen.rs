@@ -31,7 +31,9 @@ pub(crate) struct Sockets<S = StdListener> {
 enum Ipv6Loopback<S> {
     Bound(S),
     InUse,
-    /// The listener needs none, or the machine has no IPv6.
+    /// The machine has no IPv6.
+    Unavailable,
+    /// The listener needs none.
     Absent,
 }
 
@@ -101,10 +103,15 @@ impl<S: Bind> Sockets<S> {
         result.map(|(main, address)| Self { main, address, ipv6_loopback: Ipv6Loopback::Absent })
     }
 
+    /// Whether the listener is meant for both loopback addresses, although it names only one.
+    pub(crate) fn serves_localhost(&self) -> bool {
+        !matches!(self.ipv6_loopback, Ipv6Loopback::Absent)
+    }
+
     pub(crate) fn into_vec(self) -> Vec<S> {
         match self.ipv6_loopback {
             Ipv6Loopback::Bound(second) => vec![self.main, second],
-            Ipv6Loopback::InUse | Ipv6Loopback::Absent => vec![self.main],
+            Ipv6Loopback::InUse | Ipv6Loopback::Unavailable | Ipv6Loopback::Absent => vec![self.main],
         }
     }
 
@@ -125,7 +132,7 @@ impl<S: Bind> Sockets<S> {
                 Ok((socket, _)) => Ipv6Loopback::Bound(socket),
                 Err(error) if error.kind() == ErrorKind::AddrInUse => Ipv6Loopback::InUse,
                 // The error for a machine without IPv6 depends on how it was turned off.
-                Err(_) => Ipv6Loopback::Absent,
+                Err(_) => Ipv6Loopback::Unavailable,
             };
         }
         self
@@ -150,7 +157,7 @@ impl Sockets {
         };
         let second = match self.ipv6_loopback {
             Ipv6Loopback::Bound(socket) => Some(register(socket)?),
-            Ipv6Loopback::InUse | Ipv6Loopback::Absent => None,
+            Ipv6Loopback::InUse | Ipv6Loopback::Unavailable | Ipv6Loopback::Absent => None,
         };
         Ok(Incoming { main: register(self.main)?, second })
     }

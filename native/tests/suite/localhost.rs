@@ -101,3 +101,46 @@ fn only_the_default_address_of_the_page_gives_way() {
     ];
     check(script, &expected);
 }
+
+/// The settings of a node whose port 7001 is for `localhost`. Ports 7002 and 7003 are for one loopback address each.
+const THREE_LISTENERS: &str = "
+    export KAFKA_LOG_DIRS=$PWD/data KAFKA_INTER_BROKER_LISTENER_NAME=B KAFKA_CONTROLLER_QUORUM_VOTERS=1@127.0.0.1:7000
+    export KAFKA_ADVERTISED_LISTENERS=A://localhost:7001,B://127.0.0.1:7002,C://[::1]:7003
+    export KAFKA_LISTENERS=CONTROLLER://127.0.0.1:7000,$KAFKA_ADVERTISED_LISTENERS
+    export KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=$(printf %s:PLAINTEXT, A B C)CONTROLLER:PLAINTEXT
+";
+
+#[test]
+fn an_acl_for_either_loopback_address_covers_both_only_on_localhost() {
+    let script = r#"
+        export KAFKA_AUTHORIZER_CLASS_NAME=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+        KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND=true start node.log node
+        acl() { "$LAB" kafka-acls --bootstrap-server 127.0.0.1:7002 --add --topic $1 --$2-principal 'User:*' --$2-host "$3" >&2; }
+        for topic in allow4 allow6 block deny4 deny6; do "$LAB" topics create $topic -b 127.0.0.1:7002 >&2; done
+        acl allow4 allow 127.0.0.1; acl allow6 allow 0:0:0:0:0:0:0:1; acl block allow 127.0.0.0/8
+        acl deny4 allow '*'; acl deny6 allow '*'; acl deny4 deny 127.0.0.1; acl new allow ::1; acl deny6 deny 0:0:0:0:0:0:0:1
+        while host=::1 list 7003 | grep -q deny6; do sleep 0.05; done
+        for address in 127.0.0.1:7001 [::1]:7001 127.0.0.1:7002 [::1]:7003; do echo $("$LAB" topics list -b $address); done
+
+        # The controller decides a forwarded request.
+        "$LAB" kafka-acls --bootstrap-server 127.0.0.1:7002 --add --cluster --operation ClusterAction --allow-principal 'User:*' >&2
+        for port in 7002 7001; do "$LAB" topics create new -b 127.0.0.1:$port 2>&1 | grep -o 'AUTHORIZATION_FAILED\|created'; done"#;
+    let expected = [
+        "allow4 allow6 block",
+        "allow4 allow6 block",
+        "allow4 block deny6",
+        "allow6 deny4",
+        "AUTHORIZATION_FAILED",
+        "created",
+    ];
+    check(&format!("{THREE_LISTENERS}{script}"), &expected);
+}
+
+#[test]
+fn a_connection_limit_for_one_loopback_address_covers_both_only_on_localhost() {
+    let script = r#"
+        KAFKA_MAX_CONNECTIONS_PER_IP_OVERRIDES=::1:0 start node.log node
+        served() { "$LAB" topics list -b $1 &>/dev/null && echo served || echo closed; }
+        served 127.0.0.1:7002; served 127.0.0.1:7001"#;
+    check(&format!("{THREE_LISTENERS}{script}"), &["served", "closed"]);
+}

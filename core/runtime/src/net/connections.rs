@@ -52,6 +52,9 @@ pub struct Connections<C> {
 pub struct Connection<C> {
     pub session: Session,
     pub peer: String,
+    /// `peer` as ACLs and quotas see it, which is with its [mark](super::localhost) if it has one.
+    #[doc(hidden)]
+    pub marked_peer: String,
     pub node: Option<NodeId>,
     pub client: C,
     last_active: Time,
@@ -104,7 +107,7 @@ impl<C: Default> Connections<C> {
         self.end_throttles(ctx);
         while let Some(conn) = self.admissions().filter(|(at, _)| *at <= ctx.now.mono).map(|(_, conn)| conn).min() {
             let c = self.conns.get_mut(&conn).expect("a closed connection leaves the backlog");
-            match self.quotas.admit(&c.session.listener, &c.peer, ctx.now.mono) {
+            match self.quotas.admit(&c.session.listener, &c.marked_peer, ctx.now.mono) {
                 Admission::Wait => return,
                 Admission::Admitted => {
                     c.admitted = true;
@@ -190,7 +193,8 @@ impl<C: Default> Connections<C> {
         self.closed(conn);
         let connection = Connection {
             session,
-            peer,
+            peer: super::localhost::without_mark(&peer).into(),
+            marked_peer: peer,
             node: None,
             client: C::default(),
             last_active: now,
@@ -211,7 +215,7 @@ impl<C: Default> Connections<C> {
         self.by_activity.remove(&(c.listed_at, conn));
         self.throttling.muted.remove(&(c.throttled_until, conn));
         if c.admitted {
-            self.quotas.remove(&c.session.listener, &c.peer);
+            self.quotas.remove(&c.session.listener, &c.marked_peer);
         } else {
             self.leave_backlog(&c.session.listener, conn);
         }

@@ -5,6 +5,7 @@ use std::{net::IpAddr, sync::Arc};
 use lab_common::sorted::SortedMap;
 use lab_protocol::config::value::items;
 
+use super::localhost;
 use crate::{
     machine::{Listener, Time},
     quota::{Window, ip::IpQuotas},
@@ -104,7 +105,7 @@ fn overrides(text: &str) -> SortedMap<String, u64> {
 /// Returns the canonical addresses of a configured `host`. The core crates have no DNS resolver, so `localhost` is the
 /// only host name that is mapped to addresses.
 fn addresses(host: &str) -> impl Iterator<Item = String> {
-    if host == "localhost" { vec!["127.0.0.1", "::1"] } else { vec![host] }.into_iter().map(canonical)
+    if host == "localhost" { localhost::ADDRESSES.to_vec() } else { vec![host] }.into_iter().map(canonical)
 }
 
 /// Returns the canonical form of an address, because a dual-stack socket reports an IPv4 peer as `[::ffff:a.b.c.d]`.
@@ -113,8 +114,12 @@ fn canonical(host: &str) -> String {
     bare.parse::<IpAddr>().map_or_else(|_| bare.to_owned(), |ip| ip.to_canonical().to_string())
 }
 
-fn host_of(peer: &str) -> String {
-    canonical(peer.rsplit_once(':').map_or(peer, |(host, _)| host))
+/// Returns the addresses whose limits apply to `peer`. Its connections are counted under the first.
+fn hosts_of(peer: &str) -> Vec<String> {
+    if localhost::is_marked(peer) {
+        return addresses("localhost").collect();
+    }
+    vec![canonical(peer.rsplit_once(':').map_or(peer, |(host, _)| host))]
 }
 
 /// The result of checking a new connection against the server's connection limits: admit it, make it wait, or close it.
@@ -174,8 +179,8 @@ impl Quotas {
         if self.next_admission(listener).is_none_or(|at| at > now) {
             return Admission::Wait;
         }
-        let host = host_of(peer);
-        if let Some(delay_ms) = self.ip.throttle(&host, now) {
+        let hosts = hosts_of(peer);
+        if let Some(delay_ms) = self.ip.throttle(&hosts, now) {
             return Admission::Throttled { delay_ms };
         }
         if !self.limits.is_protected(listener) {
@@ -183,8 +188,9 @@ impl Quotas {
         }
         let per_second = self.limits.of(listener).and_then(|limits| limits.per_second);
         self.by_listener.entry(listener.clone()).or_default().spend_rate(per_second, now);
-        match self.limits.overrides.get(&host).copied().or(self.limits.per_host) {
-            Some(limit) if self.by_host.get(&host).copied().unwrap_or(0) >= limit => {
+        let own_limit = hosts.iter().filter_map(|host| self.limits.overrides.get(host).copied()).min();
+        match own_limit.or(self.limits.per_host) {
+            Some(limit) if self.by_host.get(&hosts[0]).copied().unwrap_or(0) >= limit => {
                 Admission::TooManyFromHost { limit }
             }
             _ => {
@@ -221,11 +227,11 @@ impl Quotas {
     pub(super) fn add(&mut self, listener: &ListenerName, peer: &str) {
         self.server.open += 1;
         self.by_listener.entry(listener.clone()).or_default().open += 1;
-        *self.by_host.entry(host_of(peer)).or_default() += 1;
+        *self.by_host.entry(hosts_of(peer).remove(0)).or_default() += 1;
     }
 
     pub(super) fn remove(&mut self, listener: &ListenerName, peer: &str) {
-        let host = host_of(peer);
+        let host = hosts_of(peer).remove(0);
         let count = self.by_host.get_mut(&host).expect("an admitted connection is counted");
         *count -= 1;
         self.server.open -= 1;
@@ -264,6 +270,19 @@ mod tests {
         assert_eq!(admit("10.0.0.1:2"), Admission::TooManyFromHost { limit: 1 });
         quotas.remove(&None, "10.0.0.1:1");
         assert_eq!(quotas.admit(&None, "10.0.0.1:2", Time::ZERO), Admission::Admitted);
+    }
+
+    #[test]
+    fn a_rate_for_either_loopback_address_covers_both_only_on_localhost() {
+        for (named, other) in [("127.0.0.1", "[::1]:1"), ("::1", "127.0.0.1:1")] {
+            let mut quotas = quotas(Listener::Broker, &[]);
+            quotas.set_ip_quotas(Window::default(), &[(Some(named), 1)]);
+            let mut admitted =
+                |peer: &str| (0..30).filter(|_| quotas.admit(&None, peer, Time::ZERO) == Admission::Admitted).count();
+
+            assert_eq!(admitted(other), 30);
+            assert_eq!(admitted("localhost/[::1]:1") + admitted("localhost/127.0.0.1:1"), 10);
+        }
     }
 
     #[test]

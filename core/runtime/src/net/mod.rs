@@ -7,6 +7,8 @@ mod backoff;
 mod connection;
 mod connections;
 mod limits;
+#[doc(hidden)]
+pub mod localhost;
 mod login;
 mod network_client;
 mod nodes;

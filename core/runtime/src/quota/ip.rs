@@ -39,17 +39,18 @@ impl IpQuotas {
         }
     }
 
-    /// Counts a new connection from `host`. If that exceeds the host's quota, the connection does not count, and the
-    /// result is the delay in milliseconds after which to close it. The delay is at most one sample.
-    pub(crate) fn throttle(&mut self, host: &str, now: Time) -> Option<u64> {
+    /// Counts a new connection from a host with these `addresses`, under the first. If that exceeds the lowest of their
+    /// quotas, the connection does not count, and the result is the delay in milliseconds after which to close it. The
+    /// delay is at most one sample.
+    pub(crate) fn throttle(&mut self, addresses: &[String], now: Time) -> Option<u64> {
         let (window, now_ms) = (self.window, now.as_ms());
         if now_ms >= self.next_sweep_ms {
             self.next_sweep_ms = now_ms + window.sample_ms;
             self.meters.retain(|_, meter| meter.expires_ms > now_ms);
         }
-        let own = self.limits.get(host).and_then(SortedMap::last_key_value).map(|(_, limit)| *limit);
-        let limit = own.or(self.default)? as f64;
-        let meter = self.meters.entry(host.to_owned()).or_default();
+        let own = addresses.iter().filter_map(|it| self.limits.get(it)?.last_key_value()).map(|(_, limit)| *limit);
+        let limit = own.min().or(self.default)? as f64;
+        let meter = self.meters.entry(addresses[0].clone()).or_default();
         let delay_ms = meter.record(1.0, limit, window, now_ms);
         bug!(IpQuotaIgnored => delay_ms = 0);
         if delay_ms == 0 {
@@ -68,11 +69,12 @@ mod tests {
     fn each_address_bursts_for_one_window_and_then_keeps_to_its_rate() {
         let mut quotas = IpQuotas { default: Some(2), ..IpQuotas::default() };
         quotas.set_limit("b", "b", Some(1));
-        let mut admitted = |host, ms| (0..100).filter(|_| quotas.throttle(host, Time::from_ms(ms)).is_none()).count();
+        let mut admitted =
+            |host: &str, ms| (0..100).filter(|_| quotas.throttle(&[host.into()], Time::from_ms(ms)).is_none()).count();
         assert_eq!((admitted("a", 0), admitted("b", 0), admitted("c", 0)), (20, 10, 20));
         // Rejected attempts do not use up the quota.
         assert_eq!((1..=110).map(|second| admitted("a", second * 1000)).sum::<usize>(), 200);
-        assert_eq!(quotas.throttle("a", Time::from_ms(110_000)), Some(500));
+        assert_eq!(quotas.throttle(&["a".into()], Time::from_ms(110_000)), Some(500));
         assert_eq!(quotas.meters.len(), 1, "idle addresses are forgotten");
     }
 }

@@ -7,7 +7,11 @@ mod rules;
 #[cfg(test)]
 mod tests;
 
-use std::{cell::RefCell, net::IpAddr, sync::Arc};
+use std::{
+    cell::RefCell,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
+    sync::Arc,
+};
 
 use lab_common::{bug, id::EventId};
 use lab_protocol::{
@@ -16,7 +20,7 @@ use lab_protocol::{
     config::NodeConfig,
     wire::{api::ApiKey, error::ErrorCode},
 };
-use lab_runtime::{machine::Outbox, reply::Reply, trace::SecurityEvent};
+use lab_runtime::{machine::Outbox, net::localhost, reply::Reply, trace::SecurityEvent};
 
 pub(crate) use self::describe::describe_acls;
 use self::rules::Subject;
@@ -27,6 +31,10 @@ use crate::{
 
 /// The most denials that are logged for one request, which may name any number of resources.
 const LOGGED_DENIALS_MAX: usize = 100;
+
+/// The address in an Envelope that stands for a [`localhost`] client, because the request has no field for the mark. No
+/// other client has it, since an IPv4 address is forwarded in four bytes.
+pub(crate) const FORWARDED_LOCALHOST: Ipv6Addr = Ipv4Addr::LOCALHOST.to_ipv6_mapped();
 
 #[derive(Clone, Debug)]
 pub(crate) struct Authorizer {
@@ -114,6 +122,10 @@ impl Authorizer {
         if !self.is_standard() {
             return None;
         }
+        if let Some(unmarked) = peer.strip_prefix(localhost::MARK) {
+            return self.host_of(unmarked).map(|host| format!("{}{host}", localhost::MARK).into());
+        }
+
         let host = peer.rsplit_once(':').map_or(peer, |(host, _)| host);
         let Some(v6) = host.strip_prefix('[') else { return Some(host.into()) };
         let address = v6.split([']', '%']).next().and_then(|address| address.parse().ok());
@@ -147,8 +159,14 @@ impl Authorizer {
     }
 }
 
+/// Returns the host of the client whose `address` is in an Envelope.
+pub(crate) fn forwarded_host(address: IpAddr) -> Arc<str> {
+    let mark = if address == IpAddr::V6(FORWARDED_LOCALHOST) { localhost::MARK } else { "" };
+    format!("{mark}{}", host_address(address)).into()
+}
+
 /// Formats an address as ACLs name it. Java's `InetAddress.getHostAddress` does not abbreviate IPv6 addresses.
-pub(crate) fn host_address(address: IpAddr) -> Arc<str> {
+fn host_address(address: IpAddr) -> Arc<str> {
     match address.to_canonical() {
         IpAddr::V4(v4) => v4.to_string().into(),
         IpAddr::V6(v6) => v6.segments().map(|segment| format!("{segment:x}")).join(":").into(),
@@ -263,7 +281,7 @@ impl<'a> Access<'a> {
         let denial = SecurityEvent::Denied {
             client: self.client_id.into(),
             principal: self.subject.principal.into(),
-            host: self.subject.host.into(),
+            host: localhost::without_mark(self.subject.host).into(),
             operation: operation.name().into(),
             resource,
             api: self.api.name().into(),

@@ -150,7 +150,7 @@ impl Broker {
         }
         let mut reply = Reply::new(conn, head, self.principal(conn).to_owned(), ctx.out.cause());
         reply.listener = self.conns.get(conn).and_then(|c| c.session.listener.clone());
-        reply.host = self.conns.get(conn).and_then(|c| self.authorizer.host_of(&c.peer));
+        reply.host = self.conns.get(conn).and_then(|c| self.authorizer.host_of(&c.marked_peer));
         let served = key.served(Listener::Broker).ok_or(FrameError::UnknownApiKey(key.code()))?;
         let handler = api::handler(key).ok_or(FrameError::UnknownApiKey(key.code()))?;
         if served.contains(&version) && version <= self.config.release.max_version(key) {

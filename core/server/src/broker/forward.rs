@@ -12,7 +12,7 @@ use lab_protocol::wire::{
     incremental_alter_configs::IncrementalAlterConfigsRequest,
     primitive::{DecodeError, Writer},
 };
-use lab_runtime::{machine::Ctx, reply::Reply};
+use lab_runtime::{machine::Ctx, net::localhost, reply::Reply};
 
 use super::{
     Broker,
@@ -22,6 +22,7 @@ use super::{
     controller_requests::Purpose,
 };
 use crate::{
+    authorizer::FORWARDED_LOCALHOST,
     controller,
     metadata::alter_configs::{AlterRequest, Rejection, ResourceResult},
 };
@@ -64,7 +65,7 @@ impl Broker {
         EnvelopeRequest {
             request_data: frame,
             request_principal: Some(principal_bytes(&reply.principal)),
-            client_host_address: host_bytes(self.conns.get(reply.conn).map_or("", |c| c.peer.as_str())),
+            client_host_address: host_bytes(self.conns.get(reply.conn).map_or("", |c| c.marked_peer.as_str())),
         }
     }
 
@@ -172,6 +173,10 @@ fn principal_bytes(principal: &str) -> Bytes {
 /// that is not an IP address, as in the simulator, is encoded as 0.0.0.0.
 fn host_bytes(peer: &str) -> Bytes {
     use std::net::{IpAddr, Ipv4Addr};
+    if localhost::is_marked(peer) {
+        return Bytes::copy_from_slice(&FORWARDED_LOCALHOST.octets());
+    }
+
     let host = peer.rsplit_once(':').map_or(peer, |(host, _)| host).trim_matches(['[', ']']);
     // An IPv6 address may end with a zone, such as `%2`.
     match host.split('%').next().unwrap_or(host).parse().unwrap_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED)) {

@@ -17,7 +17,7 @@ use lab_protocol::{
 use lab_runtime::{machine::Ctx, reply::Reply};
 
 use super::Controller;
-use crate::authorizer::host_address;
+use crate::authorizer::forwarded_host;
 
 impl Controller {
     /// Handles an Envelope request, in which a broker forwards a client's request. The enclosed request is handled as
@@ -42,7 +42,7 @@ impl Controller {
             }
             Ok(opened) => {
                 let mut to = to.within(opened.head, opened.principal);
-                to.host = opened.host.filter(|_| self.authorizer.is_standard()).map(host_address);
+                to.host = opened.host.filter(|_| self.authorizer.is_standard()).map(forwarded_host);
                 // The enclosed request is malformed, so fail the envelope instead of closing the broker's connection.
                 if self.dispatch(ctx, to.clone(), &opened.body).is_none() {
                     self.conns.respond_now(ctx, &to, to.frame_envelope_error(ErrorCode::InvalidRequest));

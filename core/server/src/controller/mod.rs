@@ -367,7 +367,7 @@ impl Controller {
             // As in Kafka, an unsupported API or a malformed request closes the connection.
             head.api_key.advertised(Listener::Controller)?;
             let mut to = Reply::new(conn, head, principal, ctx.out.cause());
-            to.host = self.conns.get(conn).and_then(|connection| self.authorizer.host_of(&connection.peer));
+            to.host = self.conns.get(conn).and_then(|connection| self.authorizer.host_of(&connection.marked_peer));
             self.dispatch(ctx, to, &body)
         });
         if handled.is_none() {

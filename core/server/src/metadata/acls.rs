@@ -1,6 +1,7 @@
 //! The ACLs in the metadata image, indexed for authorization (KIP-801; Kafka: `AclsImage`, `AclCache`).
 
 use std::{
+    net::IpAddr,
     ops::Bound::{Included, Unbounded},
     sync::Arc,
 };
@@ -15,6 +16,7 @@ use lab_protocol::{
     },
     wire::metadata_records::AccessControlEntryRecord,
 };
+use lab_runtime::net::localhost;
 
 use super::record::MetadataRecord;
 
@@ -41,12 +43,23 @@ impl PatternAcls {
     /// Returns the ACLs that apply to `principal` when it connects from `host`.
     pub(crate) fn applying_to<'a>(&'a self, principal: &'a str, host: &'a str) -> impl Iterator<Item = &'a AclBinding> {
         let lists = [principal, WILDCARD_PRINCIPAL].into_iter().filter_map(|principal| self.0.get(principal));
-        lists.flatten().map(|(acl, _)| &**acl).filter(move |acl| {
-            acl.host == WILDCARD
-                || acl.host == host
-                || (acl.host.contains('/') && Cidr::parse(&acl.host).is_ok_and(|block| block.contains(host)))
-        })
+        lists.flatten().map(|(acl, _)| &**acl).filter(move |acl| covers_host(&acl.host, host))
     }
+}
+
+/// Whether the host `pattern` of an ACL covers a client's `host`.
+fn covers_host(pattern: &str, host: &str) -> bool {
+    let covers = |host: &str| {
+        pattern == WILDCARD
+            || pattern == host
+            || (pattern.contains('/') && Cidr::parse(pattern).is_ok_and(|block| block.contains(host)))
+    };
+    if !localhost::is_marked(host) {
+        return covers(host);
+    }
+
+    // Kafka compares texts, and writes `::1` as `0:0:0:0:0:0:0:1`. Here, either spelling counts.
+    localhost::ADDRESSES.into_iter().any(covers) || matches!(pattern.parse(), Ok(IpAddr::V6(it)) if it.is_loopback())
 }
 
 impl Acls {

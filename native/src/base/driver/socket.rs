@@ -1,9 +1,19 @@
 //! Socket tasks: accepting, connecting, and the I/O loop of one connection.
 
-use std::{io, net::SocketAddr, ops::ControlFlow, rc::Rc, sync::Arc, time::Duration};
+use std::{
+    io,
+    net::{Ipv4Addr, Ipv6Addr, SocketAddr},
+    ops::ControlFlow,
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
 
 use lab_common::id::{ConnId, Endpoint};
-use lab_runtime::machine::{Input, Listener, Machine};
+use lab_runtime::{
+    machine::{Input, Listener, Machine},
+    net::localhost,
+};
 use tokio::{
     io::Interest,
     net::{TcpListener, TcpSocket, TcpStream},
@@ -39,11 +49,13 @@ pub(crate) struct Acceptor {
     pub(crate) tls: Option<Arc<ListenerTls>>,
     /// On a SASL listener, the maximum size of a frame before authentication (`sasl.server.max.receive.size`).
     pub(crate) login_frame_max: Option<usize>,
+    /// Whether clients from 127.0.0.1 and `::1` count as one host.
+    pub(crate) serves_localhost: bool,
 }
 
 impl Acceptor {
     pub(super) fn plaintext(kind: Listener) -> Self {
-        Self { kind, name: None, tls: None, login_frame_max: None }
+        Self { kind, name: None, tls: None, login_frame_max: None, serves_localhost: false }
     }
 }
 
@@ -83,6 +95,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     async fn accepted(self, stream: TcpStream, remote: SocketAddr, acceptor: Acceptor) {
         // A dual-stack listener reports IPv4 peers as IPv4-mapped IPv6 addresses.
         let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
+        let is_loopback = remote.ip() == Ipv4Addr::LOCALHOST || remote.ip() == Ipv6Addr::LOCALHOST;
+        let mark = if acceptor.serves_localhost && is_loopback { localhost::MARK } else { "" };
         let remote = remote.to_string();
         let mut buffer = FrameBuffer::new(self.0.limits.frame_max);
         buffer.login_max = acceptor.login_frame_max;
@@ -103,7 +117,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             conn
         };
         conn.establish(stream, session);
-        let (peer, principal) = (remote, principal.unwrap_or_else(|| ANONYMOUS.into()));
+        let peer = format!("{mark}{remote}");
+        let principal = principal.unwrap_or_else(|| ANONYMOUS.into());
         self.step(match acceptor.name {
             Some(listener) => Input::Accepted { conn: conn.id, listener, peer, principal },
             None => Input::Opened { conn: conn.id, listener: Some(acceptor.kind), peer, principal },

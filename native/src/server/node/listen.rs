@@ -86,19 +86,26 @@ pub(super) fn acceptors(
     tls: &NodeTls,
 ) -> Vec<(TcpSocket, Acceptor)> {
     let (properties, names) = (&config.node.properties, config.listener_names(kind));
-    let acceptor = |index: usize| {
+    let acceptor = |index: usize, serves_localhost: bool| {
         let name = names.get(index);
         let sasl = name.filter(|name| listener::protocol(properties, name).is_some_and(SecurityProtocol::uses_sasl));
         let login_frame_max = sasl.map(|name| {
             let size = listener::setting(properties, name, "sasl.server.max.receive.size");
             size.and_then(|size| size.parse().ok()).unwrap_or(SASL_MAX_RECEIVE_SIZE)
         });
-        Acceptor { kind, name: name.cloned(), tls: name.and_then(|name| tls.listener(name)).cloned(), login_frame_max }
+        Acceptor {
+            kind,
+            name: name.cloned(),
+            tls: name.and_then(|name| tls.listener(name)).cloned(),
+            login_frame_max,
+            serves_localhost,
+        }
     };
 
     let mut all = Vec::new();
     for (index, sockets) in sockets.into_iter().enumerate() {
-        all.extend(sockets.into_vec().into_iter().map(|socket| (socket, acceptor(index))));
+        let acceptor = acceptor(index, sockets.serves_localhost());
+        all.extend(sockets.into_vec().into_iter().map(|socket| (socket, acceptor.clone())));
     }
     all
 }
