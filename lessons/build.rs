@@ -10,7 +10,7 @@ use std::{
 
 use lab_catalog::{
     Catalog, Design, Lesson,
-    files::{self, items, read, strings, text},
+    files::{self, items, lesson_directory, read, strings, text},
 };
 use toml::{Table, Value};
 
@@ -25,6 +25,13 @@ fn main() {
     let with_files = env::var_os("CARGO_FEATURE_FOLDERS").is_some();
     let course = read(&root.join("course.toml"));
     let catalog = Catalog::read(&root);
+    for lesson in &catalog.lessons {
+        let directory = lesson_directory(&root, &lesson.name);
+        if !directory.starts_with(root.join("course")) {
+            println!("cargo:rerun-if-changed={}", directory.display());
+        }
+    }
+
     let code = [
         folders(&root, if with_files { &catalog.lessons } else { &[] }),
         bank(&root.join("cluster-quiz"), with_files),
@@ -51,7 +58,7 @@ fn folders(root: &Path, lessons: &[Lesson]) -> String {
     let mut rows = String::new();
     for Lesson { name, .. } in lessons {
         let [lesson, words, quiz] = ["lesson.toml", "en.md", "quiz.toml"].map(|file| {
-            let path = directory(root, name).join(file);
+            let path = lesson_directory(root, name).join(file);
             // The lesson check reports a missing file, with a fix hint.
             if path.is_file() { format!("include_str!({path:?})") } else { "\"\"".into() }
         });
@@ -106,17 +113,12 @@ fn released_lists(catalog: &Catalog) -> String {
     )
 }
 
-/// Returns the directory of the lesson `name`.
-fn directory(root: &Path, name: &str) -> PathBuf {
-    root.join("course").join(name)
-}
-
 /// Returns Rust code that defines the constant `EXERCISES`: (lesson name, content of its `exercise.toml`) for each
 /// lesson with a hands-on exercise. The list is empty unless `with_files` is set.
 fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
     let mut rows = String::new();
     for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
-        let path = directory(root, name).join("exercise.toml");
+        let path = lesson_directory(root, name).join("exercise.toml");
         if with_files && path.is_file() {
             writeln!(rows, "({name:?}, include_str!({path:?})),").expect("a string accepts writes");
         }

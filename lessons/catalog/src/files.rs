@@ -27,6 +27,13 @@ pub fn list(directory: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
+/// Returns the directory of the lesson `name`, for the `course.toml` in `root`. A lesson that was written for release
+/// 0.5.0 or earlier is beside that file, and any other in `course/`.
+pub fn lesson_directory(root: &Path, name: &str) -> PathBuf {
+    let beside = root.join(name);
+    if beside.join("lesson.toml").is_file() { beside } else { root.join("course").join(name) }
+}
+
 /// Reads a text file without its byte order mark, and with Unix line ends.
 pub fn read_text(path: &Path) -> io::Result<String> {
     Ok(fs::read_to_string(path)?.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n"))

@@ -78,7 +78,7 @@ impl Catalog {
         let mut lessons = Vec::new();
         for module in items(read(&root.join("course.toml")).get("module")) {
             for name in strings(module, "lessons") {
-                lessons.push(Lesson::read(&root.join("course").join(name), name, text(module, "name")));
+                lessons.push(Lesson::read(&files::lesson_directory(root, name), name, text(module, "name")));
             }
         }
 

@@ -56,7 +56,12 @@ pub(crate) fn unhashed(root: &Path, target: &Path, dependencies: &str) -> Result
     let code = Vec::from_iter(code(root)?.iter().map(|name| root.join(name)));
     let is_accounted_for = |path: &Path| {
         let is_downloaded = DOWNLOADED.iter().any(|name| path.starts_with(root.join("lessons").join(name)));
-        is_downloaded || path.starts_with(target) || !path.starts_with(root) || code.iter().any(|file| file == path)
+        let is_lesson = path.parent() == Some(root.join("lessons").as_path()) && path.join("lesson.toml").is_file();
+        is_downloaded
+            || is_lesson
+            || path.starts_with(target)
+            || !path.starts_with(root)
+            || code.iter().any(|file| file == path)
     };
 
     // A space in a path is escaped.

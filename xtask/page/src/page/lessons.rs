@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use lab_catalog::Catalog;
+use lab_catalog::{Catalog, files::lesson_directory};
 use serde_json::{Value, json};
 
 use super::{hashed_name, json_element, read};
@@ -14,12 +14,12 @@ use crate::tools::print_status;
 pub(super) fn write(folder: &Path) -> Result<String> {
     let root = crate::root().join("lessons");
     let catalog = Catalog::read(&root);
-    let lessons =
-        Vec::from_iter(catalog.lessons.iter().map(|it| (it.name.clone(), root.join("course").join(&it.name))));
+    let lessons = Vec::from_iter(catalog.lessons.iter().map(|it| (it.name.clone(), lesson_directory(&root, &it.name))));
 
-    for entry in std::fs::read_dir(root.join("course"))? {
+    for entry in std::fs::read_dir(root.join("course"))?.chain(std::fs::read_dir(&root)?) {
         let path = entry?.path();
-        if path.join("lesson.toml").is_file() && lessons.iter().all(|(_, listed)| *listed != path) {
+        let is_lesson = path.join("lesson.toml").is_file() && !path.ends_with("cluster-quiz");
+        if is_lesson && lessons.iter().all(|(_, listed)| *listed != path) {
             print_status(&format!("the page leaves out {path:?} until lessons/course.toml lists it"));
         }
     }
@@ -81,6 +81,21 @@ fn write_directory(directory: &str, folder: &Path) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lesson_may_be_beside_the_course_as_in_0_5_0() {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join("course.toml"), "[[module]]\nlessons = ['old', 'new']").unwrap();
+        for directory in ["old", "course/new"] {
+            let path = root.path().join(directory);
+            std::fs::create_dir_all(&path).unwrap();
+            std::fs::write(path.join("lesson.toml"), "").unwrap();
+            std::fs::write(path.join("en.md"), format!("# {directory}")).unwrap();
+        }
+
+        let titles = Vec::from_iter(Catalog::read(root.path()).lessons.into_iter().map(|lesson| lesson.title));
+        assert_eq!(titles, ["old", "course/new"]);
+    }
 
     #[test]
     fn a_lesson_needs_its_text_but_no_quiz() {
