@@ -61,7 +61,7 @@ pub(crate) fn dist(args: &[String]) -> Result<()> {
     };
     let written = write_packages(&sh, &binary, &options)?;
     if options.checks {
-        check::packages(&written, options.base_image.as_deref())?;
+        check::packages(&written, &options)?;
     }
     Ok(())
 }
@@ -90,7 +90,7 @@ fn write_packages(sh: &Shell, binary: &Path, options: &Options) -> Result<Vec<(P
     let mut written = Vec::new();
     for &package in &options.packages {
         let path = match package {
-            Package::Archive => archive::write(sh, binary, platform, &output)?,
+            Package::Archive => archive::write(sh, binary, &platform.triple(), &output)?,
             Package::Wheel => wheel::write(&bytes, platform, &output)?,
             Package::Image if platform.is_linux() => image::write(sh, binary, platform, &output)?,
             Package::Image => {
@@ -101,6 +101,14 @@ fn write_packages(sh: &Shell, binary: &Path, options: &Options) -> Result<Vec<(P
         };
         print_status(&format!("wrote {}", path.display()));
         written.push((package, path));
+    }
+
+    // Up to release 0.5.0, the archive was named after the host. A static binary runs there too.
+    if options.binary.is_none() && options.packages.contains(&Package::Archive) {
+        let host = cmd!(sh, "rustc --print host-tuple").quiet().read()?;
+        if host != platform.triple() {
+            print_status(&format!("wrote {}", archive::write(sh, binary, &host, &output)?.display()));
+        }
     }
     Ok(written)
 }

@@ -175,7 +175,7 @@ pub fn serve(binary: &Path) -> Result<(KillOnDrop, String)> {
 }
 
 /// Sends a plain HTTP/1.1 GET and returns the body, lossily decoded as UTF-8.
-fn get(address: &str, path: &str) -> Result<String> {
+pub(crate) fn get(address: &str, path: &str) -> Result<String> {
     get_with(address, path, "").map(|body| String::from_utf8_lossy(&body).into_owned())
 }
 

@@ -65,7 +65,7 @@ cargo xtask up [ARGS]                          build, then start a real cluster 
 cargo xtask page                               build only the page, into target/page, and check its size
 cargo xtask dist [--site] [--archive] [--wheel] [--image] [--url URL]   write these to target/dist, or else all four (--url: the site's address)
 cargo xtask dist ... --binary PATH             package this binary instead of a new build; the site then needs --site
-cargo xtask dist ... --check [--base-image NAME]   also crawl the site, install each package and run a cluster from it (NAME: a Debian image in buildah's vfs storage)
+cargo xtask dist ... --check [--base-image NAME]   also crawl the site, install each package and run a cluster from it (without uv or buildah, only --wheel and --image fail; NAME: a Debian image in buildah's vfs storage)
 cargo xtask dist --check-install               test cargo install from a git URL
 cargo xtask site [--url URL] [--check] [PATH]...   write the site to target/site with the quick page (--check: crawl it; PATH: only the plain pages below it)
 cargo xtask test                               run the quick stages, which need only Rust: the engine's tests, the lessons, the fuzzer and a real cluster

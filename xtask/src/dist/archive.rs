@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use super::{DESCRIPTION, VERSION, platform::Platform};
+use super::{DESCRIPTION, VERSION};
 
 /// Each shell that gets a completion script, with the file name that it expects.
 const COMPLETIONS: [(&str, &str); 3] = [("bash", "kafka-lab.bash"), ("zsh", "_kafka-lab"), ("fish", "kafka-lab.fish")];
@@ -15,9 +15,9 @@ Copy `kafka-lab` to a directory on your PATH. `kafka-lab --help` lists the comma
 For manual pages, add `man` to MANPATH. `completions` has scripts for bash, zsh and fish.
 ";
 
-/// Writes the archive into the directory `output`, and returns its path.
-pub(crate) fn write(sh: &Shell, binary: &Path, platform: Platform, output: &Path) -> Result<PathBuf> {
-    let name = format!("kafka-lab-{VERSION}-{}", platform.triple());
+/// Writes the archive for the target `triple` into the directory `output`, and returns its path.
+pub(crate) fn write(sh: &Shell, binary: &Path, triple: &str, output: &Path) -> Result<PathBuf> {
+    let name = format!("kafka-lab-{VERSION}-{triple}");
     let staging = tempfile::tempdir()?;
     let contents = sh.create_dir(staging.path().join(&name))?;
 

@@ -9,7 +9,7 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
-use super::options::Package;
+use super::options::{Options, Package};
 use crate::{
     bench::cluster::LabCluster,
     lab, peer,
@@ -19,17 +19,24 @@ use crate::{
 /// A PATH without any program, and therefore without Rust.
 const EMPTY_PATH: &str = "/nonexistent";
 
-/// Checks every package, and then fails if any check failed or lacked a tool.
-pub(crate) fn packages(packages: &[(Package, PathBuf)], base_image: Option<&str>) -> Result<()> {
+/// Checks every package, and then fails if any check failed, or lacked a tool that the `options` require.
+pub(crate) fn packages(packages: &[(Package, PathBuf)], options: &Options) -> Result<()> {
     let mut outcomes = Vec::new();
+    let mut check = |name: &'static str, tool: &str, run: &dyn Fn(&Shell) -> Result<()>| {
+        if options.skips_without_tool && tools::which(tool).is_none() {
+            print_status(&format!("skipped: checking {name} needs {tool}"));
+        } else {
+            outcomes.push((name, outside(run)));
+        }
+    };
     for (package, path) in packages {
         match package {
-            Package::Archive => outcomes.push(("the archive", outside(|sh| archive(sh, path)))),
+            Package::Archive => check("the archive", "tar", &|sh| archive(sh, path)),
             Package::Wheel => {
-                outcomes.push(("the wheel with pip", outside(|sh| pip(sh, path))));
-                outcomes.push(("the wheel with uvx", outside(|sh| uvx(sh, path))));
+                check("the wheel with pip", "python3", &|sh| pip(sh, path));
+                check("the wheel with uvx", "uvx", &|sh| uvx(sh, path));
             }
-            Package::Image => outcomes.push(("the image", outside(|sh| image(sh, path, base_image)))),
+            Package::Image => check("the image", "buildah", &|sh| image(sh, path, options.base_image.as_deref())),
         }
     }
 
@@ -61,7 +68,6 @@ pub(crate) fn cargo_install(checkout: &Shell) -> Result<()> {
 /// Runs `check` in an empty temporary directory.
 fn outside(check: impl FnOnce(&Shell) -> Result<()>) -> Result<()> {
     require("kcat", "apt-get install kcat")?;
-    require("curl", "apt-get install curl")?;
 
     let directory = tempfile::tempdir()?;
     let sh = tools::shell()?;
@@ -158,7 +164,7 @@ fn cluster(sh: &Shell, program: Cmd) -> Result<()> {
         .find_map(|line| line.strip_prefix("brokers=").map(str::to_owned))
         .context("the cluster exited before it was ready")
         .and_then(|bootstrap| store_record(sh, &bootstrap))
-        .and_then(|()| fetch_page(sh, &http));
+        .and_then(|()| fetch_page(&http));
 
     drop(child.stdin.take());
     let status = child.wait()?;
@@ -175,8 +181,8 @@ fn store_record(sh: &Shell, bootstrap: &str) -> Result<()> {
     Ok(())
 }
 
-fn fetch_page(sh: &Shell, address: &str) -> Result<()> {
-    let page = cmd!(sh, "curl -fsS --noproxy 127.0.0.1 --max-time 30 http://{address}/").quiet().read();
+fn fetch_page(address: &str) -> Result<()> {
+    let page = lab::get(address, "/");
     ensure!(page.context("the cluster serves no page")?.contains(".wasm"), "the page references no WASM file");
     Ok(())
 }

@@ -17,6 +17,8 @@ pub(crate) struct Options {
     pub(crate) has_site: bool,
     pub(crate) packages: Vec<Package>,
     pub(crate) checks: bool,
+    /// Whether a check may be left out if its tool is missing, because no option has named its package.
+    pub(crate) skips_without_tool: bool,
     /// An existing binary to package instead of a new build.
     pub(crate) binary: Option<PathBuf>,
     /// The image in buildah's vfs storage that replaces the Containerfile's base in the check.
@@ -45,6 +47,7 @@ impl Options {
             options.packages = vec![Package::Archive, Package::Wheel, Package::Image];
             // The site is built from the sources, and `--binary` is for packaging without a build.
             options.has_site = options.binary.is_none();
+            options.skips_without_tool = options.base_image.is_none();
         }
 
         let checks_image = options.checks && options.packages.contains(&Package::Image);
@@ -69,6 +72,14 @@ mod tests {
         assert_eq!(outputs("--site").unwrap(), (true, vec![]));
         assert_eq!(outputs("--check --archive").unwrap(), (false, vec![Archive]));
         assert_eq!(outputs("--binary a").unwrap(), (false, vec![Archive, Wheel, Image]));
+    }
+
+    #[test]
+    fn only_a_package_that_is_named_requires_its_tool() {
+        let skips = |flags: &[&str]| Options::parse(flags).unwrap().skips_without_tool;
+
+        assert!(skips(&["--check"]));
+        assert!(!skips(&["--check", "--wheel"]) && !skips(&["--check", "--base-image", "a"]));
     }
 
     #[test]
