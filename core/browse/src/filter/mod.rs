@@ -122,7 +122,12 @@ impl Filter {
 
     /// Whether the filter tests `state`, which a consumer does not know.
     pub fn uses_state(&self) -> bool {
-        self.condition.as_ref().is_some_and(Condition::uses_state)
+        self.condition.as_ref().is_some_and(|condition| condition.compares(|field| matches!(field, Field::State)))
+    }
+
+    /// Whether the filter has a condition on `key`, as opposed to a text that may be anywhere in a record.
+    pub fn uses_key(&self) -> bool {
+        self.condition.as_ref().is_some_and(|condition| condition.compares(|field| matches!(field, Field::Key(_))))
     }
 }
 
@@ -205,12 +210,12 @@ impl Number {
 }
 
 impl Condition {
-    fn uses_state(&self) -> bool {
+    fn compares(&self, test: fn(&Field) -> bool) -> bool {
         match self {
             Self::Text(_) => false,
-            Self::Compare(field, _) => matches!(field, Field::State),
-            Self::Not(condition) => condition.uses_state(),
-            Self::All(conditions) | Self::Any(conditions) => conditions.iter().any(Self::uses_state),
+            Self::Compare(field, _) => test(field),
+            Self::Not(condition) => condition.compares(test),
+            Self::All(conditions) | Self::Any(conditions) => conditions.iter().any(|it| it.compares(test)),
         }
     }
 

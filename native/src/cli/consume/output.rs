@@ -89,9 +89,14 @@ impl Output {
         match record.test(filter) {
             Ok(is_match) => Ok(is_match),
             Err(why) if record.outage().is_some() => Err(why),
-            Err(why) if self.commits && self.filters_decoded && !filter.matches(record) => Err(format!(
-                "the filter cannot test it: {why}. Pass --schema-registry-url or its format, or --no-decode to test the stored bytes"
-            )),
+            Err(why) if self.commits && self.filters_decoded && !filter.matches(record) => {
+                let is_match = record.test_with_binary_key(filter).ok_or_else(|| format!(
+                    "the filter cannot test it: {why}. Pass --schema-registry-url or its format, or --no-decode to test the stored bytes"
+                ))?;
+                let hint = "has a binary key, of which the filter sees only the stored bytes; --key-format decodes it";
+                self.filter_hint.call_once(|| self.note(record, hint));
+                Ok(is_match)
+            }
             Err(_) => Ok(filter.matches(record)),
         }
     }

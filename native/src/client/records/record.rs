@@ -148,6 +148,21 @@ impl<'a> Record<'a> {
         verdict.ok_or_else(|| self.outage().or(reasons[1]).or(reasons[0]).unwrap_or_default().into())
     }
 
+    /// Like [`Self::test`], for a key with the size of a `Long`, a `Double` or a binary UUID. Many of those begin like a
+    /// schema ID, but hide no text. Returns `None` for another key, or if the filter has a condition on the key.
+    pub(crate) fn test_with_binary_key(&self, filter: &Filter) -> Option<bool> {
+        let has_size = self.key.bytes.is_some_and(|key| matches!(key.len(), 8 | 16));
+        if !has_size || self.key.decoded().is_some() || self.key.has_schema_header() || filter.uses_key() {
+            return None;
+        }
+
+        let verdict = |record: &Self| {
+            let is_undecoded = record.value.shown().and_then(|_| record.value.why_undecoded()).is_some();
+            filter.verdict(record, [false, is_undecoded])
+        };
+        verdict(self).or_else(|| verdict(&self.with_decoder(Some(self.value.decoder?.wider()?))))
+    }
+
     /// Whether a scan with this `filter` returns the record. If it cannot be [tested](Self::test), its stored bytes
     /// decide, except in an [outage](Self::outage), after which it may be a match.
     pub(crate) fn passes(&self, filter: &Filter) -> bool {
@@ -223,8 +238,11 @@ impl<'a> Part<'a> {
 
     /// Whether the bytes begin like a schema ID, or a header names their schema.
     pub(crate) fn names_schema(&self) -> bool {
-        let has_header = || self.headers.iter().any(|(name, id)| name == self.role.header().as_bytes() && id.is_some());
-        self.bytes.is_some_and(|bytes| lab_formats::schema_id(bytes).is_some() || has_header())
+        self.bytes.is_some_and(|bytes| lab_formats::schema_id(bytes).is_some() || self.has_schema_header())
+    }
+
+    fn has_schema_header(&self) -> bool {
+        self.headers.iter().any(|(name, id)| name == self.role.header().as_bytes() && id.is_some())
     }
 
     /// Returns why bytes that have been needed are not in their format.
