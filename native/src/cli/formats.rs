@@ -26,8 +26,9 @@ pub(super) struct FormatArgs {
     /// Like --value-message, for keys
     #[arg(long, value_name = "NAME")]
     pub(super) key_message: Option<String>,
-    /// Look for Protobuf imports in this directory, as protoc does. May be repeated [default: the working directory,
-    /// and then the file's own and those above it]
+    /// Look for Protobuf imports in this directory, as protoc does. May be repeated. It is required if the working
+    /// directory and the file's own have different definitions [default: the working directory, the file's own and
+    /// those above it, and then the imported file's name beside the file]
     #[arg(long, short = 'I', alias = "proto_path", value_name = "[PREFIX=]DIR")]
     pub(super) proto_path: Vec<PathBuf>,
 }

@@ -10,8 +10,11 @@
 //!   working directory, and then from the directories that contain `FILE`.
 //! - JSON Schema: The `$ref`, without its fragment. File: That path from the directory of the referring file.
 //!
-//! For a `$ref` that is a URL, the end of its path is looked for beside the referring file. Nothing is registered if
-//! the files do not parse together, if they import each other, or if two of them provide one name.
+//! For a `$ref` that is a URL, the end of its path is looked for beside the referring file. If a path leads to no file,
+//! its last segment is looked for there too, unless a `--proto-path` is given. Nothing is registered if the files do
+//! not parse together, if they import each other, or if two of them provide one name.
+
+mod rivals;
 
 use std::{
     env, fs,
@@ -186,15 +189,17 @@ impl<'a> Search<'a> {
             (Format::Json, _) => vec![directory_of(importer).join(name)],
         };
 
-        let mut found =
-            paths.into_iter().filter(|it| self.source.is_file(it) && !self.source.is_same_file(it, importer));
-        let Some(first) = found.next() else { return Ok(None) };
-        if matches!(self.source, Source::Disk([]))
-            && let Some(other) = found.find(|it| !self.source.is_same_file(it, &first))
-        {
-            tracing::warn!("the import {name:?} is taken from {first:?}, and not from {other:?}");
+        let found = Vec::from_iter(paths.into_iter().filter(|it| self.is_importable(it, importer)));
+        match self.source {
+            Source::Given(_) => Ok(found.into_iter().next()),
+            Source::Disk([_, ..]) if self.format == Format::Protobuf => Ok(found.into_iter().next()),
+            Source::Disk(_) if found.is_empty() => self.find_by_file_name(importer, name),
+            Source::Disk(_) => self.choose(importer, name, &found).map(Some),
         }
-        Ok(Some(first))
+    }
+
+    fn is_importable(&self, path: &Path, importer: &Path) -> bool {
+        self.source.is_file(path) && !self.source.is_same_file(path, importer)
     }
 
     /// Returns the directories at which Protobuf imports may start. Like `protoc`, it begins with the working directory

@@ -10,6 +10,7 @@ mod misreading;
 mod originals;
 mod permissions;
 mod records;
+mod released;
 mod resend;
 mod schemas;
 mod serializers;
