@@ -1,4 +1,4 @@
-//! Reads a record from a JSON line, as [`super::lines`] writes it.
+//! Reads a record from a JSON line, as [`super::lines`], `kcat -J` or rpk writes it.
 
 use std::sync::Arc;
 
@@ -10,7 +10,10 @@ use lab_browse::{
     time,
 };
 use lab_client::client::Record as NewRecord;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::{
+    Deserialize,
+    de::{DeserializeOwned, IgnoredAny},
+};
 
 use super::{Codec, Decoded, Decoder, Encoder, Role, bytes_of_hex, codec::Reading, record::Headers};
 use crate::registry::client::Client;
@@ -46,32 +49,44 @@ pub(crate) fn parse(
     serde_json::from_slice::<IgnoredAny>(line).map_err(|error| format!("invalid JSON: {error}"))?;
     let (mut record, mut is_data) = (NewRecord::default(), true);
     let mut parts = [Given::default(), Given::default()];
+    let is_kcat = is_from_kcat(line);
     for (name, value) in json::members(line) {
         let name = json::text(name);
         let name = String::from_utf8_lossy(&name);
+        let name = match &*name {
+            "payload" if is_kcat => "value",
+            "ts" if is_kcat => "timestamp",
+            "tstype" | "broker" if is_kcat => continue,
+            // The null in place of the bytes would be sent as a tombstone, or as no key.
+            "key_error" | "payload_error" if is_kcat => {
+                return Err("kcat could not decode this record, and has left out its bytes".into());
+            }
+            name => name,
+        };
+
         let part = &mut parts[usize::from(name.starts_with("value"))];
-        match &*name {
+        match name {
             // Any other JSON value stands for its own text.
             "key" | "value" if value != b"null" && !value.starts_with(b"\"") => part.text = Some(Some(value.to_vec())),
-            "key" | "value" => part.text = Some(field::<Option<String>>(&name, value)?.map(Vec::from)),
-            "key_hex" | "value_hex" => part.exact = Some(hex(&name, &field::<String>(&name, value)?)?),
-            "key_format" | "value_format" => part.format = Some(field::<String>(&name, value)?),
+            "key" | "value" => part.text = Some(field::<Option<String>>(name, value)?.map(Vec::from)),
+            "key_hex" | "value_hex" => part.exact = Some(hex(name, &field::<String>(name, value)?)?),
+            "key_format" | "value_format" => part.format = Some(field::<String>(name, value)?),
             "key_schema_id" | "value_schema_id" => part.format = Some(DataFormat::Registry.name().into()),
             "key_error" | "value_error" => part.has_error = value != b"null",
-            "topic" => record.topic = field(&name, value).unwrap_or_default(),
+            "topic" => record.topic = field(name, value).unwrap_or_default(),
             "partition" => {
-                record.partition = field::<Option<u32>>(&name, value)?.map(|it| it.min(i32::MAX as u32) as i32)
+                record.partition = field::<Option<u32>>(name, value)?.map(|it| it.min(i32::MAX as u32) as i32)
             }
-            "timestamp" => record.timestamp = field::<Option<i64>>(&name, value)?.filter(|time| *time >= 0),
+            "timestamp" => record.timestamp = field::<Option<i64>>(name, value)?.filter(|time| *time >= 0),
             "headers" if json::elements(value).count() > MAX_HEADERS => {
                 return Err(format!("the record has more than {MAX_HEADERS} headers"));
             }
-            "headers" => record.headers = parse_headers(value, notes)?,
-            "state" if field(&name, value) == Ok(State::Corrupt) => {
+            "headers" => record.headers = parse_headers(value, is_kcat, notes)?,
+            "state" if field(name, value) == Ok(State::Corrupt) => {
                 notes.push("the export has a corrupt batch, whose records cannot be restored".into());
                 is_data = false;
             }
-            "state" => is_data = matches!(field(&name, value)?, State::Plain | State::Committed),
+            "state" => is_data = matches!(field(name, value)?, State::Plain | State::Committed),
             name if UNUSED.contains(&name) => {}
             name => return Err(format!("unknown field {name:?}: a record's content goes in \"key\" and \"value\"")),
         }
@@ -102,6 +117,12 @@ pub(crate) fn parse(
     let key = key.bytes("key", encoders[0].as_ref(), prefers_hex, notes)?;
     let value = value.bytes("value", encoders[1].as_ref(), prefers_hex, notes)?;
     Ok(Some(NewRecord { key, value, ..record }))
+}
+
+/// Whether `line` is from `kcat -J`. A `payload` alone may also be an application's own field.
+fn is_from_kcat(line: &[u8]) -> bool {
+    let has = |expected: &str| json::members(line).any(|(name, _)| *json::text(name) == *expected.as_bytes());
+    !has("value") && has("payload") && has("offset")
 }
 
 /// The fields of a JSON line that describe its key or its value.
@@ -236,7 +257,7 @@ fn hex(name: &str, text: &str) -> Result<Bytes, String> {
     bytes_of_hex(text).map_err(|why| format!("{name:?} {why}"))
 }
 
-fn parse_headers(json: &[u8], notes: &mut Vec<String>) -> Result<Vec<(String, Option<Bytes>)>, String> {
+fn parse_headers(json: &[u8], is_kcat: bool, notes: &mut Vec<String>) -> Result<Vec<(String, Option<Bytes>)>, String> {
     let expected = || "invalid \"headers\": expected a list such as [[\"source\", \"web\"]]".to_owned();
     let header = |parts: Vec<Option<String>>| match &parts[..] {
         [Some(name), text] => Ok((name.clone(), text.clone().map(Bytes::from))),
@@ -249,6 +270,22 @@ fn parse_headers(json: &[u8], notes: &mut Vec<String>) -> Result<Vec<(String, Op
         }
         _ => Err(expected()),
     };
-    let headers: Option<Vec<_>> = serde_json::from_slice(json).map_err(|_| expected())?;
-    headers.into_iter().flatten().map(header).collect()
+    let first = json::elements(json).next().and_then(|element| element.first());
+    let lists: Result<Vec<Vec<Option<String>>>, _> = match first {
+        // kcat alternates names and values.
+        Some(b'"') if is_kcat => {
+            serde_json::from_slice(json).map(|all: Vec<_>| all.chunks(2).map(<[_]>::to_vec).collect())
+        }
+        Some(b'{') => serde_json::from_slice(json)
+            .map(|all: Vec<RpkHeader>| all.into_iter().map(|it| vec![Some(it.key), it.value]).collect()),
+        _ => serde_json::from_slice(json).map(Option::unwrap_or_default),
+    };
+    lists.map_err(|_| expected())?.into_iter().map(header).collect()
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RpkHeader {
+    key: String,
+    value: Option<String>,
 }
