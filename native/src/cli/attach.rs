@@ -45,7 +45,8 @@ pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
     }
     let command_config = args.bootstrap.client_config()?;
     let has_credentials = registry.as_ref().is_some_and(|registry| registry.has_credentials());
-    let access = Access::new(address, command_config.is_some() || has_credentials);
+    let access =
+        Access::new(address, command_config.is_some() || !args.bootstrap.properties.is_empty() || has_credentials);
     let access = access.with_names(args.http.as_deref(), &args.hosts.http_host);
     println!("{}", access.announcement_of("topics"));
     let browser = Browser::attached(handle, command_config, registry);

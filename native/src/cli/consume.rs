@@ -7,6 +7,7 @@
 //! fails when it has retried an error for 30 s without receiving a record.
 
 mod output;
+mod position;
 mod scan;
 mod template;
 
@@ -20,7 +21,6 @@ use clap::{ArgGroup, Args, ValueEnum};
 use lab_browse::{
     Filter, FilterError,
     records::{Cursor, Schemas, State, parse_cursor},
-    time,
 };
 use lab_client::{
     client::{ConsumerConfig, FetchedRecord, GroupProtocol},
@@ -30,10 +30,16 @@ use lab_common::id::TopicPartition;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::command::OffsetReset;
 
-use self::{output::Output, template::Template};
+pub(super) use self::position::offset;
+use self::{
+    output::Output,
+    position::{End, Span, time},
+    template::Template,
+};
 use super::{
     Bootstrap,
     formats::FormatArgs,
+    habits::Separator,
     print,
     program::{self, Limits},
     schemas::{self, RegistryArgs},
@@ -53,8 +59,6 @@ use crate::{
 
 /// The time for which `consume` retries after an error. If the error persists and no record arrives, the command fails.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-/// The Unix milliseconds from 1973 to 2286. Any other time is probably in another unit.
-const USUAL_TIMES: std::ops::Range<i64> = 100_000_000_000..10_000_000_000_000;
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("format").args(["json", "csv", "raw", "template", "key_separator"])))]
@@ -62,24 +66,26 @@ pub(super) struct ConsumeArgs {
     #[command(flatten)]
     topic: TopicName,
     /// Join this consumer group and resume from its committed offsets
-    #[arg(long, short = 'g', value_name = "GROUP", conflicts_with = "partition")]
+    #[arg(long, short = 'g', short_alias = 'G', value_name = "GROUP", conflicts_with = "partition")]
     group: Option<String>,
     /// The group's protocol: classic, or consumer (KIP-848) [default: classic]
     #[arg(long, value_name = "PROTOCOL", requires = "group", value_parser = group_protocol)]
     group_protocol: Option<GroupProtocol>,
-    /// Read only this partition. May be repeated
-    #[arg(long, short = 'p')]
+    /// Read only these partitions, such as 0,2. May be repeated
+    #[arg(long, short = 'p', alias = "partitions", value_delimiter = ',')]
     partition: Vec<i32>,
     /// Where to start: earliest, latest, an offset, an age such as -15m, a time such as 10:38 or 2026-01-31T10:38 (in
-    /// UTC, unless it ends in `local` or +02:00), or @ and Unix milliseconds
-    #[arg(long, short = 'o', default_value = "earliest", value_parser = offset, allow_hyphen_values = true)]
-    from: OffsetReset,
+    /// UTC, unless it ends in `local` or +02:00), or @ and Unix milliseconds. As in kcat and rpk, also beginning, end,
+    /// stored, -N for each partition's last N offsets, s@MS, e@MS, or a range such as 5-20 or @-2h:-1h. A group starts
+    /// there only where it has no committed offset [default: earliest]
+    #[arg(long, short = 'o', alias = "offset", value_parser = Span::parse, allow_hyphen_values = true)]
+    from: Vec<Span>,
     /// Stop before the first record at or after this time, or else at the present end. It is written as for --from
     #[arg(long, value_name = "TIME", value_parser = time, allow_hyphen_values = true)]
     #[arg(conflicts_with_all = ["group", "until_offsets"])]
     until: Option<i64>,
     /// Exit after N records
-    #[arg(long, short_alias = 'c', short = 'n', value_name = "N")]
+    #[arg(long, short_alias = 'c', short = 'n', alias = "num", value_name = "N")]
     count: Option<u64>,
     /// Exit at the end of the topic instead of waiting for more records
     #[arg(long, short = 'e')]
@@ -126,11 +132,12 @@ pub(super) struct ConsumeArgs {
     /// Print each record as a JSON object, which `produce --input json` reads back
     #[arg(long, short = 'J')]
     json: bool,
-    /// Print each key, this text and the value, as `produce --key-separator` reads them
+    /// Print each key, this text and the value, as `produce --key-separator` reads them. It may have \t, \n and \xNN
     #[arg(long, short = 'K', value_name = "TEXT", conflicts_with = "transactions")]
-    key_separator: Option<String>,
+    key_separator: Option<Separator>,
     /// Print each record as this text, such as '%p@%o %k: %v\n'. It may have %k (key), %v or %s (value), %h (headers),
-    /// %t (topic), %p (partition), %o (offset), %T (Unix milliseconds), %d (date and time), %%, \n and \t
+    /// %t (topic), %p (partition), %o (offset), %T (Unix milliseconds), %d (date and time, unlike in rpk), %K and %S
+    /// (the stored sizes of the key and value), %%, \n, \t and \xNN
     #[arg(long = "format", short = 'f', value_name = "TEXT", value_parser = Template::parse, conflicts_with = "transactions")]
     template: Option<Template>,
     /// Print CSV
@@ -182,9 +189,25 @@ impl ConsumeArgs {
         Ok(if self.schemas.is_none() { decoder.filtering_with_any_schema() } else { decoder })
     }
 
+    /// Returns the span of `--from` and `--until`. Clap cannot check the conflicts that depend on their values.
+    fn span(&self) -> Outcome<Span> {
+        let until = Span { end: self.until.map(End::Time), ..Span::default() };
+        let span = Span::of(self.from.iter().copied().chain([until]))?;
+        let conflict = match self.group {
+            Some(_) if span.needs_scan() => {
+                "--group cannot be used with an end, or with a start that counts back from the end"
+            }
+            None if span.is_stored => "`--from stored` needs the --group whose offsets to resume from",
+            _ if span.end.is_some() && self.until_offsets.is_some() => "the options name two ends",
+            _ if span.end.is_some() && self.latest_per_key => "--latest-per-key takes an end only from --until-offsets",
+            _ => return Ok(span),
+        };
+        Err(Failure::usage(conflict))
+    }
+
     /// Whether the command needs the browser's scan rather than a consumer.
-    fn scans(&self) -> bool {
-        let has_end = self.until.is_some() || self.until_offsets.is_some() || self.latest_per_key;
+    fn scans(&self, span: Span) -> bool {
+        let has_end = span.needs_scan() || self.until_offsets.is_some() || self.latest_per_key;
         let has_range = self.last.is_some() || self.from_offsets.is_some() || has_end;
         has_range || self.transactions || self.csv || (self.filter.is_some() && self.group.is_none())
     }
@@ -204,34 +227,6 @@ pub(super) fn which_schemas(text: &str) -> Result<Schemas, String> {
 
 fn group_protocol(text: &str) -> Result<GroupProtocol, String> {
     GroupProtocol::parse(text).ok_or_else(|| "expected classic or consumer".into())
-}
-
-pub(super) fn offset(text: &str) -> Result<OffsetReset, String> {
-    match (text, text.parse::<i64>()) {
-        ("earliest", _) => Ok(OffsetReset::Earliest),
-        ("latest", _) => Ok(OffsetReset::Latest),
-        (_, Ok(offset @ 0..)) => Ok(OffsetReset::Offset(offset)),
-        _ if text.starts_with('@') => time(text).map(OffsetReset::Timestamp),
-        _ => time(text)
-            .map(OffsetReset::Timestamp)
-            .map_err(|_| format!("expected earliest, latest, an offset, @ and Unix milliseconds, {}", time::FORMS)),
-    }
-}
-
-/// Parses a time. A bare number is rejected, because elsewhere it is an offset.
-fn time(text: &str) -> Result<i64, String> {
-    let bare = text.strip_prefix('@').unwrap_or(text);
-    let Some(ms) = user_clock().parse(bare).filter(|_| text.trim().parse::<i64>().is_err()) else {
-        return Err(
-            time::seconds_error(bare).unwrap_or_else(|| format!("expected @ and Unix milliseconds, {}", time::FORMS))
-        );
-    };
-
-    if bare != text && ms > 0 && !USUAL_TIMES.contains(&ms) {
-        let side = if ms < USUAL_TIMES.start { "before 1974" } else { "after 2285" };
-        print::note(&format!("{text} is read as Unix milliseconds, which is {side}"));
-    }
-    Ok(ms)
 }
 
 /// Checks that `topic` and each of its listed `partitions` exist on the cluster at `bootstrap`. Fails immediately if
@@ -270,6 +265,11 @@ fn wait_for_topic(bootstrap: &Target, topic: &str) -> Outcome {
 }
 
 pub(super) fn run(args: &ConsumeArgs) -> Outcome {
+    let span = args.span()?;
+    if span.is_from_kcat && args.group.is_some() {
+        print::note("the group resumes from its committed offsets, if it has any; `groups seek` moves them");
+    }
+
     let bootstrap = args.bootstrap.target_as(lab_client::tool::ClientRole::Consumer)?;
     let filter = args.filter.clone().unwrap_or_default();
     let decoder = args.decoder()?;
@@ -277,8 +277,8 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
         wait_for_topic(&bootstrap, &args.topic)?;
     }
     require(&bootstrap, &args.topic, &args.partition)?;
-    if args.scans() {
-        return scan::run(args, &bootstrap, &filter, &decoder);
+    if args.scans(span) {
+        return scan::run(args, span, &bootstrap, &filter, &decoder);
     }
     let outcomes = if args.is_read_committed() {
         Outcomes::Committed
@@ -297,7 +297,7 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
         group_protocol: args.group_protocol.unwrap_or(GroupProtocol::Classic),
         topics: if args.partition.is_empty() { vec![args.topic.to_string()] } else { Vec::new() },
         partitions: args.partition.iter().map(|p| TopicPartition::new(&*args.topic, *p)).collect(),
-        auto_offset_reset: args.from,
+        auto_offset_reset: span.reset(),
         read_committed: args.is_read_committed(),
         allow_auto_topic_creation: false,
         // Fetching waits until the buffer is empty, so memory is bounded by `fetch.max.bytes` for records of any size.
@@ -308,7 +308,7 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
         topic: args.topic.to_string(),
         max_records: args.count,
         exits_at_end: args.exit,
-        min_offset: if let (OffsetReset::Offset(first), None) = (args.from, &args.group) { first } else { 0 },
+        min_offset: if let (OffsetReset::Offset(first), None) = (span.reset(), &args.group) { first } else { 0 },
         close_timeout_ms: clients::CLOSE_WITHIN.as_millis() as u64,
         ..ConsumeOptions::default()
     };

@@ -1,6 +1,7 @@
 //! The `groups` commands, on any Kafka cluster.
 
 mod reset;
+mod seek;
 mod share;
 mod trend;
 
@@ -61,6 +62,8 @@ pub(super) enum GroupsCommand {
     },
     /// Reset the committed offsets, or a share group's start offsets. The group must have no members
     ResetOffsets(reset::ResetArgs),
+    /// Like reset-offsets, with the options of `rpk group seek`
+    Seek(seek::SeekArgs),
     /// Print the offsets of groups in the CSV format of kafka-consumer-groups
     ExportOffsets {
         /// Group IDs. With several, each line begins with its group
@@ -81,6 +84,7 @@ pub(super) fn run(command: GroupsCommand) -> Outcome {
         }
         GroupsCommand::Delete { group, bootstrap, json } => delete(&bootstrap.target()?, &group, json),
         GroupsCommand::ResetOffsets(args) => reset::reset(&args),
+        GroupsCommand::Seek(args) => seek::run(&args),
         GroupsCommand::ExportOffsets { groups, bootstrap } => reset::export(&bootstrap, &groups),
         GroupsCommand::RestoreOffsets(args) => reset::restore(&args),
     }

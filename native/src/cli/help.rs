@@ -54,7 +54,7 @@ const SHARED_HEADINGS: [(&str, &str); 2] = [
         "value-format value-message value-subject value-schema value-schema-id key-format key-message key-subject \
          key-schema key-schema-id proto-path schema-registry schema-registry-url decode schemas no-decode",
     ),
-    ("Cluster", "bootstrap dir command-config"),
+    ("Cluster", "bootstrap dir command-config command-property"),
 ];
 
 const LAYOUTS: [Layout; 4] = [
@@ -75,7 +75,7 @@ const LAYOUTS: [Layout; 4] = [
         command: "produce",
         headings: &[
             ("Records", "key key-separator value tombstone header partition input ignore"),
-            ("Delivery", "acks timeout json"),
+            ("Delivery", "acks compression timeout json"),
         ],
         examples: &["orders -k order-1 --value coffee", r#"stock --value-schema stock.avsc --value '{"units": 3}'"#],
     },

@@ -14,6 +14,7 @@ mod format;
 mod formats;
 mod fuzz;
 mod groups;
+mod habits;
 mod help;
 mod initial_voters;
 mod json_log;
@@ -154,7 +155,7 @@ enum Command {
     /// List, create, describe, empty or delete topics
     #[command(subcommand, alias = "topic")]
     Topics(topics::TopicsCommand),
-    /// Run one of Kafka's tools with its usual flags, as in `kafka-lab tool kafka-topics --list`
+    /// Run one of Kafka's tools with its usual flags, also directly, as in `kafka-lab kafka-topics --list`
     Tool(tool::ToolArgs),
     /// Produce records from standard input, one per line
     Produce(produce::ProduceArgs),
@@ -234,11 +235,13 @@ pub fn command() -> clap::Command {
 /// Runs the program. The exit code is 0 on success, 1 on failure and 2 on a usage error. `page` provides the web page's
 /// files.
 pub fn main(page: Files) -> ExitCode {
-    let cli = match Cli::try_parse() {
+    let words = habits::translate(std::env::args_os().collect());
+    let cli = match Cli::try_parse_from(&words) {
         Ok(cli) => cli,
         Err(error) => {
             // Rendering the grouped help is too slow to do before every command.
-            let error = help::grouped(Cli::command()).try_get_matches().err().unwrap_or(error);
+            let error = help::grouped(Cli::command()).try_get_matches_from(&words).err().unwrap_or(error);
+            let error = habits::without_value_tip(error, &words);
             let _ = error.print();
             return ExitCode::from(if error.use_stderr() { 2 } else { 0 });
         }

@@ -30,11 +30,14 @@ use lab_client::{
     client::{Acks, Delivery, Producer, ProducerConfig},
     tool::{Ending, Out, Parsed, ProduceCommand, Tool},
 };
+use lab_protocol::wire::batch::Codec;
 use serde_json::json;
 
 use self::input::Parser;
 use super::{
-    Bootstrap, duration_ms, print,
+    Bootstrap, duration_ms,
+    habits::Separator,
+    print,
     program::{self, Limits},
     schemas::{RegistryArgs, SchemaArgs},
     topics::TopicName,
@@ -57,22 +60,22 @@ const MAX_JSON_LINE_BYTES: usize = 256 << 20;
 pub(super) struct ProduceArgs {
     #[command(flatten)]
     topic: TopicName,
-    /// Partition to write to [default: chosen by the key, as in Kafka's producer]
-    #[arg(long, short = 'p', value_parser = clap::value_parser!(i32).range(0..))]
+    /// Partition to write to [default: -1, with which the key chooses it, as in Kafka's producer]
+    #[arg(long, short = 'p', value_parser = clap::value_parser!(i32).range(-1..), allow_negative_numbers = true)]
     partition: Option<i32>,
     /// Key to use for every record
     #[arg(long, short = 'k')]
     key: Option<OsString>,
-    /// Split each line into key and value at this text
+    /// Split each line into key and value at this text, which may have \t and \xNN
     #[arg(long, short = 'K', value_name = "TEXT", conflicts_with = "key")]
-    key_separator: Option<OsString>,
+    key_separator: Option<Separator>,
     /// Send one record with this value instead of reading standard input
     #[arg(long)]
     value: Option<OsString>,
     /// Send one record with a null value instead of reading standard input
     #[arg(long, conflicts_with_all = ["value", "key_separator"])]
     tombstone: bool,
-    /// Add a header to every record. May be repeated
+    /// Add a header to every record, also as NAME:VALUE. May be repeated
     #[arg(long, short = 'H', value_name = "NAME=VALUE", value_parser = header)]
     header: Vec<(String, String)>,
     /// The format of standard input [default: lines]
@@ -86,8 +89,11 @@ pub(super) struct ProduceArgs {
     #[command(flatten)]
     registry: RegistryArgs,
     /// The producer's acks setting: 0, 1 or all
-    #[arg(long, default_value = "all", value_parser = acks)]
+    #[arg(long, default_value = "all", value_parser = acks, allow_negative_numbers = true)]
     acks: Acks,
+    /// Compress the batches with none, gzip, snappy, lz4 or zstd
+    #[arg(long, short = 'z', value_name = "CODEC", default_value = "none", value_parser = codec)]
+    compression: Codec,
     /// Fail a record that is not acknowledged within this time
     #[arg(long, default_value = "30s", value_name = "TIME", value_parser = duration_ms)]
     timeout: u64,
@@ -102,7 +108,7 @@ pub(super) struct ProduceArgs {
 enum Input {
     /// Each line is a value
     Lines,
-    /// Each line is a whole record, as `consume --json` and the browser's export write it
+    /// Each line is a whole record, as `consume --json`, the browser's export and `kcat -J` write it
     Json,
 }
 
@@ -115,6 +121,10 @@ enum Property {
 }
 
 impl ProduceArgs {
+    fn partition(&self) -> Option<i32> {
+        self.partition.filter(|partition| *partition >= 0)
+    }
+
     fn reads_input(&self) -> bool {
         self.value.is_none() && !self.tombstone
     }
@@ -122,7 +132,7 @@ impl ProduceArgs {
 
 /// Unlike a setting, a header keeps the spaces around its name and value.
 pub(super) fn header(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
+    let (name, value) = text.split_once('=').or_else(|| text.split_once(':')).ok_or("expected NAME=VALUE")?;
     Ok((name.into(), value.into()))
 }
 
@@ -130,10 +140,20 @@ pub(super) fn acks(text: &str) -> Result<Acks, String> {
     Acks::parse(text).ok_or_else(|| "expected 0, 1 or all".into())
 }
 
+fn codec(text: &str) -> Result<Codec, String> {
+    Codec::from_name(text).ok_or_else(|| "expected none, gzip, snappy, lz4 or zstd".into())
+}
+
 pub(super) fn run(args: &ProduceArgs) -> Outcome {
-    if args.key_separator.as_ref().is_some_and(|separator| separator.is_empty()) {
-        return Err(Failure::usage("--key-separator must not be empty"));
+    if let Some(Separator(separator)) = &args.key_separator {
+        if separator.is_empty() {
+            return Err(Failure::usage("--key-separator must not be empty"));
+        }
+        if args.reads_input() && separator.iter().any(|byte| b"\r\n".contains(byte)) {
+            return Err(Failure::usage("--key-separator must not have a line break, which ends a record"));
+        }
     }
+
     let target = args.bootstrap.target_as(lab_client::tool::ClientRole::Producer)?;
     let mut parser = Parser::new(args, &target)?;
     let Target { bootstrap, security } = target;
@@ -143,6 +163,7 @@ pub(super) fn run(args: &ProduceArgs) -> Outcome {
         security: security.client(),
         seed: random_u64(),
         acks: args.acks,
+        compression_type: args.compression,
         // Idempotence requires acks=all (KIP-98).
         enable_idempotence: args.acks == Acks::All,
         delivery_timeout_ms: args.timeout.min(i32::MAX as u64),

@@ -3,9 +3,10 @@
 use std::{path::PathBuf, sync::Once};
 
 use clap::Args;
+use lab_client::tool::ClientRole;
 use lab_common::id::Endpoint;
 
-use super::{faults, print};
+use super::{faults, habits, print};
 use crate::{
     base::failure::{Failure, Outcome},
     client::admin::{Security, Target, bootstrap_in, endpoints},
@@ -76,6 +77,9 @@ pub(super) struct Bootstrap {
     /// Client properties file with security.protocol and the ssl.* and sasl.* settings of a secured cluster
     #[arg(long, value_name = "FILE")]
     pub(super) command_config: Option<PathBuf>,
+    /// Set such a property, or the bootstrap brokers, under Kafka's, kcat's or rpk's name. May be repeated
+    #[arg(long = "command-property", short = 'X', value_name = "KEY=VALUE", value_parser = habits::security_property)]
+    pub(super) properties: Vec<(String, String)>,
 }
 
 impl Bootstrap {
@@ -84,13 +88,20 @@ impl Bootstrap {
     }
 
     /// Like [`Self::target`], for a producer or consumer, whose records some client properties would change.
-    pub(super) fn target_as(&self, role: lab_client::tool::ClientRole) -> Outcome<Target> {
-        let security = self.client_config()?.map(|file| Security::from_file_as(&file, role)).transpose()?;
-        Ok(Target { security: security.unwrap_or_default(), bootstrap: self.address()? })
+    pub(super) fn target_as(&self, role: ClientRole) -> Outcome<Target> {
+        Ok(Target { security: self.security_as(role)?, bootstrap: self.address()? })
     }
 
     pub(super) fn security(&self) -> Outcome<Security> {
-        self.client_config()?.as_deref().map_or_else(|| Ok(Security::default()), Security::from_file)
+        self.security_as(ClientRole::Admin)
+    }
+
+    fn security_as(&self, role: ClientRole) -> Outcome<Security> {
+        match self.client_config()? {
+            file if !self.properties.is_empty() => Security::with_overrides(file.as_deref(), &self.properties, role),
+            Some(file) => Security::from_file_as(&file, role),
+            None => Ok(Security::default()),
+        }
     }
 
     /// Returns the file of `--command-config`, or else the administrator's file if the command selects a secured cluster
@@ -98,6 +109,8 @@ impl Bootstrap {
     pub(super) fn client_config(&self) -> Outcome<Option<PathBuf>> {
         Ok(match (&self.command_config, &self.selected_dir()) {
             (Some(file), _) => Some(file.clone()),
+            // A user who gives a login does not mean to act as the administrator.
+            (None, _) if !self.properties.is_empty() => None,
             (None, Some(dir)) => layout::read(dir)?.and_then(|file| file.admin_config(dir)),
             (None, None) if self.has_address() => None,
             (None, None) => running_default().and_then(|file| file.admin_config(&layout::default_dir())),

@@ -42,6 +42,11 @@ pub(super) struct ToolArgs {
     words: Vec<String>,
 }
 
+/// Whether `word` names one of Kafka's scripts, including those for which the lab has only a replacement.
+pub(super) fn is_script(word: &str) -> bool {
+    is_tool_name(word) || replacements::find(word).is_some()
+}
+
 pub(super) fn run(args: &ToolArgs) -> Outcome {
     let cause = match args.words.first() {
         Some(name) if is_storage_tool(name) => {
@@ -67,8 +72,8 @@ pub(super) fn run(args: &ToolArgs) -> Outcome {
 async fn run_tool(words: &[String], cluster: &Bootstrap) -> Outcome {
     // The credentials of the default cluster do not apply to a cluster that only the tool's own flags name.
     let is_elsewhere = cluster.dir.is_none() && words.iter().any(|word| word.starts_with("--bootstrap"));
-    let security =
-        if is_elsewhere && cluster.command_config.is_none() { Security::default() } else { cluster.security()? };
+    let has_settings = cluster.command_config.is_some() || !cluster.properties.is_empty();
+    let security = if is_elsewhere && !has_settings { Security::default() } else { cluster.security()? };
     let (id, seed) = (NodeId(NodeId::FIRST_CLIENT), random_u64());
     let client = AdminConfig { id, seed, security: security.client(), ..AdminConfig::default() };
     let host = host::System { cluster, words, tls: security.tls.into() };
@@ -78,5 +83,7 @@ async fn run_tool(words: &[String], cluster: &Bootstrap) -> Outcome {
 
 fn tools() -> String {
     let rows: String = catalog().map(|(name, about)| format!("  {name:26} {about}\n")).collect();
-    format!("Tools:\n{rows}\nRun `kafka-lab tool TOOL --help` for the options of a tool.")
+    format!(
+        "Tools:\n{rows}\nA name may end in .sh, and `tool` may be left out. `kafka-lab TOOL --help` lists its options."
+    )
 }

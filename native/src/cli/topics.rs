@@ -44,6 +44,31 @@ impl fmt::Display for TopicName {
     }
 }
 
+// Like `TopicName`, for a command that takes several.
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+pub(super) struct TopicNames {
+    /// Topic names
+    #[arg(value_name = "TOPIC")]
+    operands: Vec<String>,
+    /// The same as TOPIC. May be repeated
+    #[arg(long, short)]
+    topic: Vec<String>,
+}
+
+impl TopicNames {
+    /// Returns each name once, in the given order.
+    fn distinct(&self) -> Vec<&str> {
+        let mut names = Vec::new();
+        for name in self.operands.iter().chain(&self.topic) {
+            if !names.contains(&name.as_str()) {
+                names.push(name.as_str());
+            }
+        }
+        names
+    }
+}
+
 #[derive(Debug, Subcommand)]
 pub(super) enum TopicsCommand {
     /// List all topics
@@ -60,18 +85,18 @@ pub(super) enum TopicsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Create a topic
+    /// Create topics
     Create {
         #[command(flatten)]
-        topic: TopicName,
+        topics: TopicNames,
         /// Number of partitions [default: the cluster's num.partitions]
         #[arg(long, short = 'p', default_value_t = -1, hide_default_value = true, allow_negative_numbers = true)]
         partitions: i32,
         /// Number of replicas of each partition [default: the cluster's default.replication.factor]
-        #[arg(long, short = 'r', default_value_t = -1, hide_default_value = true, allow_negative_numbers = true)]
+        #[arg(long, short = 'r', alias = "replicas", default_value_t = -1, hide_default_value = true, allow_negative_numbers = true)]
         replication_factor: i16,
         /// Set a topic configuration value. May be repeated
-        #[arg(long, short = 'c', value_name = "KEY=VALUE", value_parser = pair)]
+        #[arg(long, short = 'c', alias = "topic-config", value_name = "KEY=VALUE", value_parser = pair)]
         config: Vec<(String, String)>,
         #[command(flatten)]
         bootstrap: Bootstrap,
@@ -121,10 +146,10 @@ pub(super) enum TopicsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Delete a topic with all its records
+    /// Delete topics with all their records. If one of them does not exist, none is deleted
     Delete {
         #[command(flatten)]
-        topic: TopicName,
+        topics: TopicNames,
         /// Show the offsets that would be deleted, without deleting them
         #[arg(long)]
         dry_run: bool,
@@ -141,14 +166,11 @@ pub(super) fn run(command: TopicsCommand) -> Outcome {
         TopicsCommand::List { search, exclude_internal, bootstrap, json } => {
             list(&bootstrap.target()?, &search.unwrap_or_default(), !exclude_internal, json)
         }
-        TopicsCommand::Create { topic, partitions, replication_factor, config, bootstrap, json } => {
-            admin::create_topic(&bootstrap.target()?, &topic, partitions, replication_factor, &config)?;
-            if json {
-                print::json(&json!({ "created": &*topic }));
-            } else {
-                print::line(&format!("created topic {topic}"));
-            }
-            Ok(())
+        TopicsCommand::Create { topics, partitions, replication_factor, config, bootstrap, json } => {
+            let target = bootstrap.target()?;
+            for_each(&topics.distinct(), "created", json, |topic| {
+                admin::create_topic(&target, topic, partitions, replication_factor, &config)
+            })
         }
         TopicsCommand::Describe { topics, topic, bootstrap, json } => {
             describe(&bootstrap.target()?, &[topics, topic].concat(), json)
@@ -165,8 +187,9 @@ pub(super) fn run(command: TopicsCommand) -> Outcome {
         TopicsCommand::Empty { topic, partition, bootstrap, json, dry_run: true } => {
             preview_deletion(&bootstrap.target()?, &topic, partition, json)
         }
-        TopicsCommand::Delete { topic, bootstrap, json, dry_run: true } => {
-            preview_deletion(&bootstrap.target()?, &topic, None, json)
+        TopicsCommand::Delete { topics, bootstrap, json, dry_run: true } => {
+            let target = bootstrap.target()?;
+            topics.distinct().into_iter().try_for_each(|topic| preview_deletion(&target, topic, None, json))
         }
         TopicsCommand::Empty { topic, partition, bootstrap, json, .. } => {
             let starts = empty(&mut Connections::new(bootstrap.target()?), &topic, partition)?;
@@ -181,7 +204,7 @@ pub(super) fn run(command: TopicsCommand) -> Outcome {
             }
             Ok(())
         }
-        TopicsCommand::Delete { topic, bootstrap, json, .. } => delete(&bootstrap.target()?, &topic, json),
+        TopicsCommand::Delete { topics, bootstrap, json, .. } => delete(&bootstrap.target()?, &topics.distinct(), json),
     }
 }
 
@@ -246,17 +269,45 @@ fn preview_deletion(bootstrap: &Target, name: &str, only: Option<i32>, as_json: 
     }
 
     if as_json {
-        print::json(&json!({ "dry_run": true, "partitions": values }));
+        print::json(&json!({ "dry_run": true, "topic": name, "partitions": values }));
     }
     Ok(())
 }
 
-fn delete(bootstrap: &Target, topic: &str, as_json: bool) -> Outcome {
-    delete_topic(&mut Connections::new(bootstrap), topic)?;
-    if as_json {
-        print::json(&json!({ "deleted": topic }));
-    } else {
-        print::line(&format!("deleted topic {topic}"));
+fn delete(bootstrap: &Target, topics: &[&str], as_json: bool) -> Outcome {
+    let mut cluster = Connections::new(bootstrap);
+    // A name that does not exist suggests a mistyped command, such as `delete orders dry-run`.
+    if topics.len() > 1 {
+        for topic in topics {
+            offsets::topic(&mut cluster, topic).map_err(|failure| failure.next("No topic was deleted."))?;
+        }
     }
-    Ok(())
+
+    for_each(topics, "deleted", as_json, |topic| {
+        delete_topic(&mut cluster, topic)?;
+        Ok(())
+    })
+}
+
+/// Applies `change` to the `topics` until it fails, and reports each that was changed with `verb`.
+fn for_each(topics: &[&str], verb: &str, as_json: bool, mut change: impl FnMut(&str) -> Outcome) -> Outcome {
+    let mut changed = Vec::new();
+    let mut outcome = Ok(());
+    for topic in topics {
+        outcome = change(topic);
+        if outcome.is_err() {
+            break;
+        }
+        changed.push(topic);
+    }
+
+    // Printing comes last, so that a closed pipe cannot leave some of the topics out.
+    for topic in changed {
+        if as_json {
+            print::json(&json!({ verb: topic }));
+        } else {
+            print::line(&format!("{verb} topic {topic}"));
+        }
+    }
+    outcome
 }

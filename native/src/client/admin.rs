@@ -1,6 +1,7 @@
 //! A simple blocking client for any Kafka cluster, with one request in flight. The CLI's admin commands use it.
 
 mod connections;
+pub(crate) mod overrides;
 pub(crate) mod permissions;
 mod pipeline;
 pub(crate) mod read_only;

@@ -5,6 +5,7 @@
 mod access;
 mod formats;
 mod groups;
+mod habits;
 mod ledger;
 mod misreading;
 mod originals;

@@ -57,6 +57,7 @@ fn a_secured_cluster_admits_its_owner_and_keeps_its_secrets() {
     assert!(!cluster.try_client(&["topics", "list"]).status.success(), "a plaintext client was served");
     let app = credentials.join("app.properties").display().to_string();
     assert!(!cluster.control(&["topics", "list", "--command-config", &app]).contains("orders"));
+    assert_properties_log_in(&cluster, &credentials);
     let kcat = cluster.printed.iter().find(|line| line.starts_with("kcat ")).expect("a kcat command");
     if Command::new("kcat").arg("-V").output().is_ok() {
         let output = Command::new("sh").args(["-c", &format!("{kcat} -m 60")]).output().unwrap();
@@ -85,6 +86,28 @@ fn a_secured_cluster_admits_its_owner_and_keeps_its_secrets() {
     for secret in passwords.chain([CONFIG_PASSWORD, &token]) {
         shown.iter().for_each(|text| assert!(!text.contains(secret), "{secret} appears in {text}"));
     }
+}
+
+/// Asserts that `-X` takes the names of kcat and of rpk, and that its login replaces that of a file.
+fn assert_properties_log_in(cluster: &Cluster, credentials: &Path) {
+    let passwords = read(credentials.join("passwords.properties"));
+    let password = |user: &str| passwords.lines().find_map(|line| line.strip_prefix(user)?.strip_prefix('=')).unwrap();
+    let sees_orders = |options: String| {
+        let words = Vec::from_iter(["topics", "list"].into_iter().chain(options.split(' ')));
+        cluster.client(&words).contains("orders")
+    };
+    let directory = credentials.display();
+    let admin = password("admin");
+
+    assert!(sees_orders(format!(
+        "-Xuser=admin -Xpass={admin} -Xsasl.mechanism=scram-sha-512 -Xtls.ca={directory}/ca.pem"
+    )));
+    let login = format!("-Xsasl.mechanisms=SCRAM-SHA-512 -Xsasl.username=admin -Xsasl.password={admin}");
+    assert!(sees_orders(format!("{login} -Xsecurity.protocol=sasl_ssl -Xssl.ca.location={directory}/ca.pem")));
+    assert!(!sees_orders(format!(
+        "--command-config {directory}/admin.properties -Xuser=app -Xpass={}",
+        password("app")
+    )));
 }
 
 /// Asserts that the web server gives a visitor without the token only its health. Returns the token that `up` printed.

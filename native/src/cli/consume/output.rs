@@ -57,7 +57,7 @@ impl Output {
             filters_decoded: !args.no_decode,
             may_expect_decoding: !args.no_decode && !args.raw,
             commits: args.group.is_some(),
-            template: args.template.clone().or_else(|| args.key_separator.as_deref().map(Template::with_key)),
+            template: args.template.clone().or_else(|| args.key_separator.as_ref().map(Template::with_key)),
             expects_transactions: args.transactions || args.isolation_level.is_some(),
             warnings: AtomicUsize::new(0),
             schema_hint: Once::new(),

@@ -10,7 +10,11 @@ use lab_browse::{
 use lab_client::tool::Stream;
 use lab_runtime::command::OffsetReset;
 
-use super::{ConsumeArgs, Output, print, require};
+use super::{
+    ConsumeArgs, Output,
+    position::{self, End, Span},
+    print, require,
+};
 use crate::{
     base::failure::{Failure, Outcome, While},
     cli::stdio,
@@ -27,20 +31,26 @@ use crate::{
 
 const WRITE_BYTES: usize = 64 << 10;
 
-pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: &Filter, decoder: &Decoder) -> Outcome {
+pub(super) fn run(args: &ConsumeArgs, span: Span, target: &Target, filter: &Filter, decoder: &Decoder) -> Outcome {
     let named: Vec<i32> = args.from_offsets.iter().chain(&args.until_offsets).flatten().map(|it| it.0).collect();
     if !named.is_empty() {
         require(target, &args.topic, &named)?;
     }
-    let from = match (&args.from_offsets, args.from) {
-        (Some(cursor), _) => Start::Cursor(cursor.clone()),
-        (None, OffsetReset::Offset(offset)) => Start::Offset(offset),
-        (None, OffsetReset::Timestamp(time)) => Start::Time(time),
-        (None, OffsetReset::Latest) => Start::End,
-        (None, _) => Start::Offset(0),
-    };
+
     let mut cluster = Connections::new(target).reporting(print::note);
-    let until = args.until.map(|time| offsets_at(&mut cluster, args, time)).transpose()?;
+    let from = match (&args.from_offsets, span.start, span.reset()) {
+        (Some(cursor), ..) => Start::Cursor(cursor.clone()),
+        (None, Some(position::Start::BeforeEnd(count)), _) => {
+            let end = if args.is_read_committed() { Which::LastStable } else { Which::End };
+            let first = |[start, end]: [i64; 2]| (end - count).max(start);
+            Start::Cursor(look_up(&mut cluster, args, [Which::Start, end], first)?)
+        }
+        (None, _, OffsetReset::Offset(offset)) => Start::Offset(offset),
+        (None, _, OffsetReset::Timestamp(time)) => Start::Time(time),
+        (None, _, OffsetReset::Latest) => Start::End,
+        (None, ..) => Start::Offset(0),
+    };
+    let until = span.end.map(|end| offsets_at(&mut cluster, args, end)).transpose()?;
     let mut query = Query {
         topic: args.topic.to_string(),
         partitions: args.partition.clone(),
@@ -91,17 +101,33 @@ pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: &Filter, decoder:
     }
 }
 
-/// Returns the offset of each partition's first record at or after `time`, or else its end.
-fn offsets_at(cluster: &mut Connections, args: &ConsumeArgs, time: i64) -> Outcome<Cursor> {
+/// Returns the offset of each partition's first record at or after `end`, or else its present end.
+fn offsets_at(cluster: &mut Connections, args: &ConsumeArgs, end: End) -> Outcome<Cursor> {
+    match end {
+        End::Present => look_up(cluster, args, [Which::End], |[end]| end),
+        End::Offset(offset) => look_up(cluster, args, [Which::End], |[end]| end.min(offset)),
+        // The end is read first, so that a record which arrives meanwhile cannot be taken for one before the time.
+        End::Time(time) => {
+            look_up(cluster, args, [Which::End, Which::Time(time)], |[end, at]| if at < 0 { end } else { at })
+        }
+    }
+}
+
+/// Returns a position for each selected partition, which `choose` computes from the offsets in `which`.
+fn look_up<const N: usize>(
+    cluster: &mut Connections,
+    args: &ConsumeArgs,
+    which: [Which; N],
+    choose: impl Fn([i64; N]) -> i64,
+) -> Outcome<Cursor> {
     let mut topic = offsets::topic(cluster, &args.topic)?;
     topic.partitions.retain(|it| args.partition.is_empty() || args.partition.contains(&it.partition_index));
-    // The end is read first, so that a record which arrives meanwhile cannot be taken for one before the time.
-    let found = Leaders::of([&topic]).offsets(cluster, [Which::End, Which::Time(time)]);
-    let position = |(name, offsets): (lab_common::id::TopicPartition, Outcome<[i64; 2]>)| {
-        let [end, at_time] = offsets.doing(|| format!("cannot find the time in {name}"))?;
-        Ok((name.partition, if at_time < 0 { end } else { at_time }))
-    };
-    found.into_iter().map(position).collect()
+
+    let mut cursor = Cursor::new();
+    for (name, offsets) in Leaders::of([&topic]).offsets(cluster, which) {
+        cursor.push((name.partition, choose(offsets.doing(|| format!("cannot find the position in {name}"))?)));
+    }
+    Ok(cursor)
 }
 
 fn with_latest_keys(cluster: &mut Connections, query: Query) -> Outcome<Query> {

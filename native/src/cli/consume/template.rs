@@ -2,16 +2,28 @@
 
 use lab_browse::time;
 
-use crate::client::records::Record;
+use crate::{
+    cli::habits::{Separator, escape},
+    client::records::Record,
+};
+
+/// The modifiers that rpk takes in braces after a placeholder, without the number of bits that some end in.
+const MODIFIERS: [&str; 12] =
+    ["hex", "base", "base64raw", "unpack", "ascii", "number", "big", "little", "byte", "bool", "go", "strftime"];
 
 #[derive(Clone, Debug)]
 pub(super) struct Template(Vec<Piece>);
 
 #[derive(Clone, Debug)]
 enum Piece {
-    Text(String),
+    Text(Vec<u8>),
     Key,
     Value,
+    KeySize,
+    /// For a null value, kcat prints -1 and rpk prints 0.
+    ValueSize {
+        if_null: i64,
+    },
     Headers,
     Topic,
     Partition,
@@ -21,36 +33,32 @@ enum Piece {
 }
 
 impl Template {
-    pub(super) fn with_key(separator: &str) -> Self {
-        Self(vec![Piece::Key, Piece::Text(separator.into()), Piece::Value, Piece::Text("\n".into())])
+    pub(super) fn with_key(Separator(separator): &Separator) -> Self {
+        Self(vec![Piece::Key, Piece::Text(separator.clone()), Piece::Value, Piece::Text("\n".into())])
     }
 
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut pieces = Vec::new();
         let mut rest = text;
         while let Some(at) = rest.find(['%', '\\']) {
-            let code: String = rest[at..].chars().take(2).collect();
             pieces.push(Piece::Text(rest[..at].into()));
-            pieces.push(match code.as_str() {
-                "%k" => Piece::Key,
-                "%v" | "%s" => Piece::Value,
-                "%h" => Piece::Headers,
-                "%t" => Piece::Topic,
-                "%p" => Piece::Partition,
-                "%o" => Piece::Offset,
-                "%T" => Piece::Timestamp,
-                "%d" => Piece::Date,
-                "%%" | r"\\" => Piece::Text(code[1..].into()),
-                r"\n" => Piece::Text("\n".into()),
-                r"\r" => Piece::Text("\r".into()),
-                r"\t" => Piece::Text("\t".into()),
-                _ => {
-                    return Err(format!(
-                        r"{code} is unknown; expected %k, %v, %h, %t, %p, %o, %T, %d, %%, \n, \t or \\"
-                    ));
-                }
-            });
-            rest = &rest[at + code.len()..];
+            rest = &rest[at..];
+            if let Some((byte, len)) = escape(rest.as_bytes()) {
+                pieces.push(Piece::Text(vec![byte]));
+                rest = &rest[len..];
+                continue;
+            }
+
+            let code: String = rest.chars().take(2).collect();
+            let piece = Piece::of(&code)?;
+            rest = &rest[code.len()..];
+            if piece.is_modified_by(rest) {
+                return Err(format!(
+                    "rpk's modifiers in braces after {code} are not supported; pass --key-format or --value-format, \
+                     such as hex or long, or write %{{ for a brace"
+                ));
+            }
+            pieces.push(piece);
         }
 
         // With `--format json`, a group would commit records of which nothing was printed.
@@ -64,11 +72,15 @@ impl Template {
     /// Returns the text for a record of `topic`. A null key or value is empty.
     pub(super) fn fill(&self, topic: &str, record: &Record<'_>) -> Vec<u8> {
         let header = |(name, value): (&[u8], Option<&[u8]>)| [name, b"=", value.unwrap_or_default()].concat();
+        let size =
+            |bytes: Option<&[u8]>, if_null: i64| bytes.map_or(if_null, |it| it.len() as i64).to_string().into_bytes();
         let bytes = |piece: &Piece| -> Vec<u8> {
             match piece {
-                Piece::Text(text) => text.as_str().into(),
+                Piece::Text(text) => text.clone(),
                 Piece::Key => record.key.shown().unwrap_or_default().into(),
                 Piece::Value => record.value.shown().unwrap_or_default().into(),
+                Piece::KeySize => size(record.key.bytes, -1),
+                Piece::ValueSize { if_null } => size(record.value.bytes, *if_null),
                 Piece::Headers => Vec::from_iter(record.headers().map(header)).join(&b','),
                 Piece::Topic => topic.into(),
                 Piece::Partition => record.partition.to_string().into(),
@@ -78,5 +90,42 @@ impl Template {
             }
         };
         Vec::from_iter(self.0.iter().map(bytes)).concat()
+    }
+}
+
+impl Piece {
+    fn of(code: &str) -> Result<Self, String> {
+        Ok(match code {
+            "%k" => Self::Key,
+            "%v" | "%s" => Self::Value,
+            "%K" => Self::KeySize,
+            "%S" => Self::ValueSize { if_null: -1 },
+            "%V" => Self::ValueSize { if_null: 0 },
+            "%h" => Self::Headers,
+            "%t" => Self::Topic,
+            "%p" => Self::Partition,
+            "%o" => Self::Offset,
+            "%T" => Self::Timestamp,
+            "%d" => Self::Date,
+            "%%" | "%{" | "%}" | r"\\" => Self::Text(code[1..].into()),
+            _ => {
+                return Err(format!(
+                    r"{code} is unknown; expected %k, %v, %K, %S, %h, %t, %p, %o, %T, %d, %%, \n, \t, \xNN or \\"
+                ));
+            }
+        })
+    }
+
+    /// Whether the text that follows starts with a modifier of rpk. Other braces are text, as in `%t{partition=%p}`.
+    fn is_modified_by(&self, following: &str) -> bool {
+        let Some(inside) = following.strip_prefix('{') else { return false };
+        let word = inside.split(['}', '[', '{', '(', '#']).next().unwrap_or_default();
+        match self {
+            Self::Text(_) => false,
+            Self::Headers => {
+                ["%k", "%v", "%K", "%V"].iter().any(|code| inside.split('}').next().is_some_and(|it| it.contains(code)))
+            }
+            _ => MODIFIERS.contains(&word.trim_end_matches(|c: char| c.is_ascii_digit())),
+        }
     }
 }

@@ -68,7 +68,7 @@ pub(in crate::cli) struct RestoreArgs {
 }
 
 #[derive(Debug, Args)]
-struct ApplyArgs {
+pub(super) struct ApplyArgs {
     /// Show the new offsets without committing them
     #[arg(long)]
     dry_run: bool,
@@ -79,24 +79,14 @@ struct ApplyArgs {
     #[arg(long, conflicts_with = "wait")]
     remove_members: bool,
     #[command(flatten)]
-    bootstrap: Bootstrap,
+    pub(super) bootstrap: Bootstrap,
     /// Print JSON
     #[arg(long)]
     json: bool,
 }
 
 pub(super) fn reset(args: &ResetArgs) -> Outcome {
-    let target = match args.to {
-        None => ResetTarget::Shift(args.shift_by.unwrap_or_default()),
-        Some(OffsetReset::Earliest) => ResetTarget::Earliest,
-        Some(OffsetReset::Latest) => ResetTarget::Latest,
-        Some(OffsetReset::Offset(offset)) => ResetTarget::Offset(offset),
-        Some(OffsetReset::Timestamp(at)) => ResetTarget::Time(at),
-        Some(OffsetReset::ByDuration(ms)) => {
-            ResetTarget::Time(Clock::start().now().wall_ms.saturating_sub_unsigned(ms))
-        }
-        Some(OffsetReset::None) => return Err(Failure::new("cannot reset offsets to none")),
-    };
+    let target = args.to.map_or(Ok(ResetTarget::Shift(args.shift_by.unwrap_or_default())), target_of)?;
     let cluster = &mut connect(&args.apply.bootstrap.target()?);
     let scope = Scope { topic: args.topic.as_deref(), partition: args.partition };
     let plan = reset::plan(cluster, &args.group, scope, target)?;
@@ -110,6 +100,17 @@ pub(super) fn reset(args: &ResetArgs) -> Outcome {
             .next("Write @ and Unix milliseconds, or `latest`."));
     }
     args.apply.run(cluster, &[plan])
+}
+
+pub(super) fn target_of(position: OffsetReset) -> Outcome<ResetTarget> {
+    Ok(match position {
+        OffsetReset::Earliest => ResetTarget::Earliest,
+        OffsetReset::Latest => ResetTarget::Latest,
+        OffsetReset::Offset(offset) => ResetTarget::Offset(offset),
+        OffsetReset::Timestamp(at) => ResetTarget::Time(at),
+        OffsetReset::ByDuration(ms) => ResetTarget::Time(Clock::start().now().wall_ms.saturating_sub_unsigned(ms)),
+        OffsetReset::None => return Err(Failure::new("cannot reset offsets to none")),
+    })
 }
 
 /// Whether `number` is within a year of the present, as Unix seconds or milliseconds.
@@ -137,7 +138,7 @@ pub(super) fn restore(args: &RestoreArgs) -> Outcome {
     args.apply.run(cluster, &plans)
 }
 
-fn read(path: &Path) -> io::Result<Vec<u8>> {
+pub(super) fn read(path: &Path) -> io::Result<Vec<u8>> {
     let source: Box<dyn Read> =
         if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
     let mut bytes = Vec::new();
@@ -148,7 +149,7 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
 }
 
 impl ApplyArgs {
-    fn run(&self, cluster: &mut Connections, plans: &[Plan]) -> Outcome {
+    pub(super) fn run(&self, cluster: &mut Connections, plans: &[Plan]) -> Outcome {
         let method = match (self.wait, self.remove_members) {
             (true, _) => Method::WhenEmpty,
             (_, true) => Method::RemoveMembers,

@@ -1,22 +1,29 @@
 //! Turns a line of `produce`'s input, or its `--value`, into a record.
 
-use std::{io::IsTerminal, os::unix::ffi::OsStrExt, sync::Arc};
+use std::{
+    sync::{Arc, mpsc},
+    thread,
+    time::Duration,
+};
 
 use bytes::Bytes;
 use lab_client::client::Record;
 use lab_common::sorted::SortedSet;
 use lab_protocol::wire::error::ErrorCode;
 
-use super::{Input, ProduceArgs, Property, bytes};
+use super::{Input, ProduceArgs, Property, Separator, bytes};
 use crate::{
     base::failure::Outcome,
     cli::print,
     client::{
-        admin::{Connections, Target},
+        admin::{self, Connections, Target},
         records::{Encoder, Role, import, offsets},
     },
     registry::client::Client,
 };
+
+/// The time for which the first record waits to learn whether its topic exists.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
 pub(super) struct Parser {
@@ -39,12 +46,13 @@ impl Parser {
             Ok(registry.clone())
         })?;
 
-        // A person can mistype a name, and a script should not wait for this request.
-        let is_needed = args.input == Some(Input::Json) || std::io::stderr().is_terminal();
-        let topic = is_needed.then(|| offsets::topic(&mut Connections::new(target), &args.topic));
-        if let Some(Err(failure)) = &topic
-            && failure.kafka_error == Some(ErrorCode::UnknownTopicOrPartition)
-        {
+        let topic =
+            (args.input == Some(Input::Json)).then(|| offsets::topic(&mut Connections::new(target), &args.topic));
+        let is_missing = match &topic {
+            Some(found) => found.as_ref().is_err_and(|it| it.kafka_error == Some(ErrorCode::UnknownTopicOrPartition)),
+            None => is_known_to_be_missing(target, &args.topic),
+        };
+        if is_missing {
             print::note(&format!(
                 "topic {} does not exist; the first record creates it, if the cluster allows that",
                 args.topic
@@ -70,7 +78,7 @@ impl Parser {
         record.partition.take_if(|_| self.args.ignore.contains(&Property::Partition));
         record.timestamp.take_if(|_| self.args.ignore.contains(&Property::Timestamp));
         let is_missing = |partition: &i32| self.partitions.is_some_and(|count| *partition as usize >= count);
-        match record.partition.filter(|partition| self.args.partition.is_none() && is_missing(partition)) {
+        match record.partition.filter(|partition| self.args.partition().is_none() && is_missing(partition)) {
             Some(partition) => Err(format!("the topic has no partition {partition}; add --ignore partition")),
             None => Ok(Some(self.addressed(record))),
         }
@@ -79,9 +87,10 @@ impl Parser {
     /// Returns the record of a plain line, or a tombstone for `None`.
     pub(super) fn record(&mut self, line: Option<Bytes>) -> Result<Record, String> {
         let (key, value) = match (&self.args.key_separator, line) {
-            (Some(separator), Some(line)) => {
-                let at = line.windows(separator.len()).position(|window| window == separator.as_bytes());
+            (Some(Separator(separator)), Some(line)) => {
+                let at = line.windows(separator.len()).position(|window| window == separator.as_slice());
                 let at = at.ok_or_else(|| {
+                    let separator = String::from_utf8_lossy(separator);
                     let start = String::from_utf8_lossy(&line[..line.len().min(60)]);
                     format!("no key separator {separator:?} in {start:?}{}", if line.len() > 60 { "..." } else { "" })
                 })?;
@@ -122,6 +131,25 @@ impl Parser {
         }
 
         record.headers.extend(added.headers);
-        Record { topic: self.args.topic.to_string(), partition: self.args.partition.or(record.partition), ..record }
+        Record { topic: self.args.topic.to_string(), partition: self.args.partition().or(record.partition), ..record }
     }
+}
+
+/// Whether the cluster promptly reports that it lacks `topic`, whose name may be mistyped. The producer retries and
+/// reports any other problem, so this request must not delay it.
+fn is_known_to_be_missing(target: &Target, topic: &str) -> bool {
+    // A longer name cannot be encoded in every version of the request.
+    if topic.len() > 249 {
+        return false;
+    }
+
+    let target = target.clone();
+    let names = [topic.to_owned()];
+    let (sender, response) = mpsc::channel();
+    thread::spawn(move || {
+        let _ = sender.send(admin::Client::connect(target).and_then(|mut client| client.metadata(Some(&names))));
+    });
+
+    let Ok(Ok(metadata)) = response.recv_timeout(LOOKUP_TIMEOUT) else { return false };
+    metadata.topics.iter().any(|it| it.error_code == ErrorCode::UnknownTopicOrPartition.code())
 }

@@ -91,6 +91,26 @@ impl Security {
         security.map_err(|why| Failure::new(format!("{}: {why}", path.display())).escaped())
     }
 
+    /// Like [`Self::from_file_as`], with the settings of `-X` in place of those in the `file`.
+    pub(crate) fn with_overrides(
+        file: Option<&Path>,
+        overrides: &[(String, String)],
+        role: ClientRole,
+    ) -> Outcome<Self> {
+        let read = |path: &Path| {
+            read_client_file(path).map_err(|why| Failure::new(format!("{}: {why}", path.display())).escaped())
+        };
+        let resolved = file.map(read).transpose()?;
+        let mut properties: Properties = resolved.iter().flat_map(|it| it.pairs.iter().cloned()).collect();
+
+        let security =
+            super::overrides::apply(overrides, &mut properties).and_then(|()| Self::from_properties(properties, role));
+        security.map_err(|why| {
+            let why = resolved.as_ref().map_or_else(|| why.clone(), |it| it.hide(&why));
+            Failure::new(format!("the client's properties: {why}")).escaped()
+        })
+    }
+
     fn from_properties(mut properties: Properties, role: ClientRole) -> Result<Self, String> {
         properties.extend(login_of_jaas_file(&properties)?);
         let all = || properties.iter().map(|(key, value)| (key.as_str(), value.as_str()));
