@@ -70,7 +70,7 @@ pub use changes::{Change, Changes};
 pub use diagnostic::Diagnostic;
 pub use fill::Variables;
 pub use library::{Entry, FOLDERS, LessonFiles, entry, is_loaded, lesson, lessons, nearest, register};
-pub use line::{Line, read as read_line, target as line_target};
+pub use line::{Line, read as read_line, split as split_lines, target as line_target};
 pub use model::{AnsweredBy, Goal, Lesson, REGIONS, Script, Step, StepKind, Template};
 pub use outlook::Outlook;
 pub use progress::{GoalState, Progress};

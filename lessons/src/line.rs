@@ -5,7 +5,7 @@ pub(crate) use lab_common::text::duration_ms;
 use lab_runtime::view::Action;
 use lab_sim::{
     goal::Expr,
-    sim::{parse_node, read_action},
+    sim::{node_named, read_action, split_actions},
 };
 
 use crate::alert::Rule;
@@ -40,7 +40,12 @@ pub enum Line {
 
 /// Returns the node that a command such as `kill 1` or `kill A` names first.
 pub fn target(text: &str) -> Option<NodeId> {
-    parse_node(text.split_whitespace().nth(1)?)
+    node_named(text.split_whitespace().nth(1)?, None).ok()
+}
+
+/// Splits commands that are joined by `; `, such as those of an offer. A `;` inside quotes belongs to its argument.
+pub fn split(text: &str) -> impl Iterator<Item = &str> {
+    split_actions(text, "; ").into_iter()
 }
 
 /// Parses one command of a lesson script, such as `kill 1`, `try add-consumer B`, `produce orders key=ana value=1`,
@@ -60,7 +65,6 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
             _ => Err("write: answer QUIZ right, or: answer QUIZ wrong".into()),
         },
         "alert" => Rule::parse(rest).map(|_| Line::Alert(rest.into())),
-        "produce" => produce(&words).map(Line::Act),
         "try" if words.first() == Some(&"try") => Err("write try only once, as in: try add-consumer B".into()),
         "try" => match read(rest, variables)? {
             Line::Act(action) => Ok(Line::Try(action)),
@@ -74,22 +78,4 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
 /// `wait`, `until`, `step`, `mark`, `answer` and `alert`.
 pub(crate) fn is_action(text: &str) -> bool {
     !["wait", "until", "step", "mark", "answer", "alert"].contains(&text.split_whitespace().next().unwrap_or_default())
-}
-
-fn produce(words: &[&str]) -> Result<Action, String> {
-    let usage = "write: produce TOPIC [key=K] [partition=N] value=V";
-    let (topic, options) = words.split_first().ok_or(usage)?;
-    let (mut producer, mut partition, mut key, mut value) = (None, None, None, String::new());
-    for word in options {
-        match word.split_once('=').ok_or(usage)? {
-            ("key", text) => key = Some(text.to_string()),
-            ("value", text) => value = text.to_string(),
-            ("partition", n) => partition = Some(n.parse().map_err(|_| format!("{n:?} is not a partition number"))?),
-            ("producer", n) => {
-                producer = Some(parse_node(n).ok_or_else(|| format!("{n:?} is not a producer, such as P1"))?)
-            }
-            _ => return Err(usage.into()),
-        }
-    }
-    Ok(Action::Produce { producer, topic: (*topic).to_string(), partition, key, value })
 }

@@ -24,7 +24,7 @@ impl Step {
     /// Whether `offer` is the step's solution or, if no single offer is, a part of it.
     pub fn is_solution(&self, offer: &str) -> bool {
         let lines = self.scene.as_ref().map_or(&[][..], |scene| &scene.lines);
-        let (whole, offered) = (lines.join("; "), offer.split("; ").collect::<Vec<_>>());
+        let (whole, offered) = (lines.join("; "), line::split(offer).collect::<Vec<_>>());
         if self.offer.contains(&whole) { offer == whole } else { lines.windows(offered.len()).any(|it| it == offered) }
     }
 }

@@ -109,7 +109,7 @@ impl Progress {
         let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
         let text = lesson.goals.iter().find(|goal| goal.name == failing)?.offer.as_ref()?;
         let variables = self.variables(lesson);
-        variables.knows(text).then(|| text.split("; ").map(|text| line::read(&variables.fill(text), &[])).collect())
+        variables.knows(text).then(|| line::split(text).map(|text| line::read(&variables.fill(text), &[])).collect())
     }
 
     /// Returns the current values of all variables that the lesson's text may use.
@@ -139,7 +139,7 @@ impl Progress {
         let labels = lesson.words.items(&format!("step.{}", step.name));
         let variables = self.variables(lesson);
         let offer = |(label, text): (&String, &String)| {
-            let lines = text.split("; ").map(|text| line::read(&variables.fill(text), &[]));
+            let lines = line::split(text).map(|text| line::read(&variables.fill(text), &[]));
             // Button labels are plain text.
             (variables.fill(label).replace('`', ""), lines.collect())
         };

@@ -1,5 +1,8 @@
 //! Directed steps: their pictures follow the engine's events, and a mistake in one is named.
 
+#[path = "directed/lines.rs"]
+mod lines;
+
 use std::{fs, path::Path, process::Command};
 
 use lab_core::goal::Value;

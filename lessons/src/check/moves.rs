@@ -80,7 +80,7 @@ impl Check<'_> {
     fn play(&mut self, run: &Rehearsal<'_>, step: &Step, lines: &str, has_reply: bool) -> Outlook {
         let (lesson, key, mut run) = (self.lesson, format!("step.{}", step.name), run.clone());
         let (mut changes, seen) = (Changes::since(run.world.now(), None), run.world.events().len());
-        lines.split("; ").chain([FIRST_REPLY]).for_each(|line| _ = run.run(line));
+        crate::line::split(lines).chain([FIRST_REPLY]).for_each(|line| _ = run.run(line));
         changes.observe(run.world.events_since(seen));
         let on = format!("after {lines:?}");
         if !has_reply && !step.is_solution(lines) && changes.list(&run.world.view(), 1).is_empty() {

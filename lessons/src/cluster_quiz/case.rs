@@ -135,7 +135,7 @@ impl<'a> Case<'a> {
 
     /// Returns the template's lines, after those of the repair `option` if there is one.
     fn script_of(&self, option: &str) -> Vec<String> {
-        let repair = self.usage.repairs.get(option).into_iter().flat_map(|lines| lines.get_ref().split("; "));
+        let repair = self.usage.repairs.get(option).into_iter().flat_map(|lines| crate::line::split(lines.get_ref()));
         repair.map(String::from).chain(self.template.lines.iter().cloned()).collect()
     }
 

@@ -116,7 +116,7 @@ pub(crate) fn advance(bank: &Lesson, item: &Item, world: &mut World) -> Result<(
 
     if chain.is_incident() {
         let fault = &chain.faults[(item.seed / MAX_CHAINS) as usize % chain.faults.len()];
-        let lines = Vec::from_iter(fault.split("; ").map(String::from));
+        let lines = Vec::from_iter(crate::line::split(fault).map(String::from));
         let mut evidence = Evidence::begin(&world.view());
         let subject = first_subject(bank, world, &evidence, &mut Rng::with_seed(item.seed))?;
         return fork::run_bounded(&lines, &subject.variables, world, &mut evidence, &mut { UNLIMITED }).map(drop);

@@ -373,7 +373,7 @@ impl Reader<'_> {
         let part = |part: &str| Spanned::new(text.span(), part.to_owned());
         let is_misplaced = condition.is_some() && step.kind.get_ref() != "play";
         let verb = line.split_whitespace().next().unwrap_or_default();
-        if is_misplaced || line.contains("; ") || ["step", "answer", "alert"].contains(&verb) {
+        if is_misplaced || crate::line::split(line).count() > 1 || ["step", "answer", "alert"].contains(&verb) {
             self.report(
                 self.lesson,
                 text,

@@ -2,7 +2,7 @@
 
 use lab_sim::goal::{Evidence, Expr, Value};
 
-use crate::Variables;
+use crate::{Variables, line};
 
 /// The part of a script line that decides how often the rest runs.
 pub(crate) enum Prefix<'a> {
@@ -31,7 +31,7 @@ pub(crate) fn expand(lines: &[String], variables: &Variables, before: &Evidence)
     };
 
     let mut expanded = Vec::new();
-    let mut add = |lines: &str, variables: &Variables| expanded.extend(lines.split("; ").map(|it| variables.fill(it)));
+    let mut add = |lines: &str, variables: &Variables| expanded.extend(line::split(lines).map(|it| variables.fill(it)));
     for text in lines {
         match split(text) {
             (Prefix::When(condition), _) if !value(condition)?.is_true() => {}

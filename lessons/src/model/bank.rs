@@ -294,7 +294,8 @@ impl Reader<'_> {
         let mut links = Vec::new();
         for kind in &raw.kinds {
             let Some(link) = self.chain_link(kind, &raw.only, bank, facts) else { continue };
-            let then = raw.then.get(&link.kind).map(|lines| lines.get_ref().split("; ").map(String::from).collect());
+            let then =
+                raw.then.get(&link.kind).map(|lines| crate::line::split(lines.get_ref()).map(String::from).collect());
             links.push(Link { then: then.unwrap_or_default(), ..link });
         }
         let scenario = Vec::from_iter(raw.scenario.trim().lines()).join(",");

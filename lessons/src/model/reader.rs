@@ -301,7 +301,7 @@ impl<'a> Reader<'a> {
         }
         let shown = if is_until { text.get_ref().clone() } else { stub_placeholders(text.get_ref()) };
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        for piece in if is_until { vec![shown.as_str()] } else { shown.split("; ").collect() } {
+        for piece in if is_until { vec![shown.as_str()] } else { line::split(&shown).collect() } {
             match line::read(piece, &names) {
                 Ok(Line::Answer { quiz, .. }) if !quizzes.contains(&quiz) => {
                     let known = quizzes.iter().cloned().collect::<Vec<_>>().join(", ");

@@ -145,7 +145,7 @@ impl Reader<'_> {
         for text in &step.lines {
             self.line(source, text, names, &SortedSet::new());
             let verb = text.get_ref().split_whitespace().next().unwrap_or_default();
-            if text.get_ref().contains("; ") || ["step", "mark"].contains(&verb) {
+            if line::split(text.get_ref()).count() > 1 || ["step", "mark"].contains(&verb) {
                 self.report(source, text, "a step cannot run this line", "write one action, wait or until per line");
             } else if kind == "act"
                 && line::is_action(text.get_ref())

@@ -4,7 +4,8 @@ use crate::source::{constant, find_all, read};
 
 #[test]
 fn the_page_is_current() {
-    let help = constant("web/src/state/words.rs", "HELP").trim_matches('"').replace("\\\"", "\"");
+    let text = |name| constant("web/src/state/words.rs", name).trim_matches('"').replace("\\\"", "\"");
+    let help = [text("TOOLS"), lab_sim::sim::ACTION_HELP.into(), text("WAITS")].join("\n");
     crate::check_page("page.md", &[("addresses", addresses()), ("console", help.replace(" · ", "\n"))]);
 }
 

@@ -1,14 +1,26 @@
-//! The text format of actions in links, scripts, lessons and scenarios: `kill:1`, `cut:1:101:one-way`.
+//! The text format of actions. This file has the form of links, as in `cut:1:101:one-way`, and `line` reads the lines
+//! that users write into that form.
+
+mod line;
+mod nodes;
+mod usage;
+mod words;
 
 use std::str::FromStr;
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     command::{AdminCommand, ConsumerCommand, ProducerCommand},
-    view::{Action, DirectoryFault, RemoteStorageFault},
+    view::{Action, ClusterView, DirectoryFault, RemoteStorageFault},
 };
 
-use super::{limits::check_load, parse_node};
+pub use self::{
+    line::{read_action, read_action_in, write_action},
+    nodes::node_named,
+    usage::ACTION_HELP,
+    words::split_actions,
+};
+use super::limits::check_load;
 
 /// Formats a simulator action, such as killing a node, in the text form used in shareable links and scripts: `kill:1`,
 /// `cut:1:101:one-way`.
@@ -111,7 +123,10 @@ pub fn print_action(action: &Action) -> String {
 pub fn parse_action(text: &str) -> Result<Action, String> {
     let mut words = text.split(':');
     let verb = words.next().unwrap_or_default();
-    let words = Arguments(words.collect());
+    parse_arguments(verb, &Arguments(words.collect(), None))
+}
+
+fn parse_arguments(verb: &str, words: &Arguments<'_>) -> Result<Action, String> {
     // Each action is paired with its maximum number of arguments.
     let (action, most) = match verb {
         "kill" => (Action::Kill { node: words.node(0)? }, 1),
@@ -188,32 +203,14 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "produce" => (words.produce()?, 5),
         "load" => (words.load()?, 5),
         "create-topic" => (words.create_topic()?, usize::MAX),
-        _ => {
-            return Err(
-                "begins with a verb this lab does not know; it knows kill, stop, start, pause, resume, power-loss, \
-                        lose-rack, add-broker, cut, slow, heal, reset, disk-full, disk-free, disk-fail, disk-replace, \
-                        slow-disk and those of clients"
-                    .into(),
-            );
-        }
+        _ => return Err("begins with a verb this lab does not know; the console's help lists the actions".into()),
     };
     if words.0.len() > most { Err("has too many arguments".into()) } else { Ok(action) }
 }
 
-/// Parses a simulator action whose words are separated by spaces, such as `kill 1`. The error is a full message that
-/// names the action and can be shown to the user.
-pub fn read_action(text: &str) -> Result<Action, String> {
-    let words: Vec<&str> = text.split_whitespace().collect();
-    let verb = words.first().copied().unwrap_or_default();
-    // A tool's command line is taken literally, because it may contain colons, as in `User:alice`.
-    if verb == "type" && words.len() > 2 {
-        return Ok(Action::Type { line: words[1..].join(" ") });
-    }
-    parse_action(&words.join(":")).map_err(|why| format!("the action {verb:?} {why}"))
-}
-
-/// The arguments of a simulator action in text form, such as `1` and `101` in `cut:1:101`.
-struct Arguments<'a>(Vec<&'a str>);
+/// The percent-encoded arguments of an action, such as `1` and `101` in `cut:1:101`, and the cluster whose names they
+/// use, if that is known.
+struct Arguments<'a>(Vec<&'a str>, Option<&'a ClusterView>);
 
 impl<'a> Arguments<'a> {
     fn word(&self, i: usize, what: &str) -> Result<&'a str, String> {
@@ -273,8 +270,7 @@ impl<'a> Arguments<'a> {
     }
 
     fn node(&self, i: usize) -> Result<NodeId, String> {
-        let word = self.word(i, "node")?;
-        parse_node(word).ok_or_else(|| format!("has {word:?} where a node belongs, such as 1, A or P1"))
+        node_named(self.word(i, "node")?, self.1)
     }
 
     /// Parses the first argument as a producer. An empty one leaves the choice to the simulator.

@@ -38,7 +38,10 @@ mod view;
 mod what_if;
 mod world;
 
-pub use action::{parse_action, print_action, read_action, unescape};
+pub use action::{
+    ACTION_HELP, node_named, parse_action, print_action, read_action, read_action_in, split_actions, unescape,
+    write_action,
+};
 pub use history::History;
 use lab_runtime::trace::Event;
 pub use outcome::{MEASURES, Measure, Outcome};

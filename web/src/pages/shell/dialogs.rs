@@ -115,7 +115,7 @@ fn Help() -> Html {
         <>
             <dl class="keys">{ for KEYS.iter().map(|(key, what)| html! { <><dt><kbd>{ *key }</kbd></dt><dd>{ *what }</dd></> }) }</dl>
             <h2>{ "Console commands" }</h2>
-            <p class="mono small" style="white-space:pre-wrap">{ words::HELP }</p>
+            <p class="mono small" style="white-space:pre-wrap">{ words::commands() }</p>
         </>
     }
 }

@@ -126,7 +126,8 @@ impl Course {
     /// Notes that the learner pressed the offer with this index.
     pub(super) fn note_offer(&mut self, offer: usize, now: Time, seen: usize) {
         let step = &self.lesson.steps[self.progress.step];
-        let solves = if step.is_solution(&step.offer[offer]) { step.offer[offer].split("; ").count() } else { 0 };
+        let solves =
+            if step.is_solution(&step.offer[offer]) { lab_lessons::split_lines(&step.offer[offer]).count() } else { 0 };
         self.note_move(now, seen, Some(offer), None, solves);
     }
 

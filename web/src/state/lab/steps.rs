@@ -253,7 +253,7 @@ impl Course {
     /// Queues the commands of the step's offer with this index.
     pub(super) fn queue_offer(&mut self, backend: &Backend, offer: usize) {
         let Some(lines) = self.lesson.steps.get(self.progress.step).and_then(|it| it.offer.get(offer)) else { return };
-        self.stepper.queue.extend(lines.split("; ").map(str::to_owned));
+        self.stepper.queue.extend(lab_lessons::split_lines(lines).map(str::to_owned));
         self.note_offer(offer, backend.now(), backend.event_count());
     }
 

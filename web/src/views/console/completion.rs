@@ -61,7 +61,7 @@ fn arguments(words: &[&str], view: &ClusterView) -> SortedSet<String> {
             names().filter(|(id, _)| has_settings(*id)).map(|(_, name)| name).collect()
         }
         ["configure", name] => {
-            let Ok(id) = node_named(name, view) else { return SortedSet::new() };
+            let Ok(id) = node_named(name, Some(view)) else { return SortedSet::new() };
             let settings = match view.known(id) {
                 Some((NodeKind::Producer, _)) => PRODUCER_SETTINGS.to_vec(),
                 Some((NodeKind::Consumer, _)) => CONSUMER_SETTINGS.to_vec(),

@@ -9,7 +9,7 @@ use lab_runtime::machine::Time;
 
 use super::{Load, Scenario, ScheduledFault, TopicSpec, Traffic, lines::canonical, options::node_setting};
 use crate::sim::{
-    action::read_action,
+    action::{read_action, split_actions},
     limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
 };
 
@@ -277,8 +277,8 @@ impl Scenario {
                 _ => return Err(format!("an injected fault has no setting {setting}; it has at=MS")),
             }
         }
-        let each = |all: &str| all.split(';').map(read_action).collect::<Result<Vec<_>, _>>();
-        let one_of = actions.split('|').map(each).collect::<Result<_, _>>()?;
+        let each = |all: &str| split_actions(all, ";").into_iter().map(read_action).collect::<Result<Vec<_>, _>>();
+        let one_of = split_actions(actions, "|").into_iter().map(each).collect::<Result<_, _>>()?;
         self.accidents.push(ScheduledFault { at, one_of });
         Ok(())
     }

@@ -95,12 +95,19 @@ fn join_settings(words: &[&str]) -> Vec<String> {
     joined
 }
 
-/// Splits a statement at whitespace outside double quotes, and removes the quotes.
+/// Splits a statement at whitespace outside double quotes, and removes the quotes. Inside those of an `accident`, two
+/// quotes stand for one, because its actions have quotes of their own.
 pub(super) fn words(statement: &str) -> Vec<String> {
+    let has_actions = statement.split_whitespace().next() == Some("accident");
     let mut words = vec![String::new()];
     let mut quoted = false;
-    for c in statement.chars() {
+    let mut letters = statement.chars().peekable();
+    while let Some(c) = letters.next() {
         match c {
+            '"' if has_actions && quoted && letters.peek() == Some(&'"') => {
+                words.last_mut().expect("there is always one").push(c);
+                letters.next();
+            }
             '"' => quoted = !quoted,
             c if c.is_whitespace() && !quoted => words.push(String::new()),
             c => words.last_mut().expect("there is always one").push(c),
