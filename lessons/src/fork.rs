@@ -3,7 +3,7 @@
 pub(crate) mod expand;
 
 use lab_client::tool::{INTERRUPT, is_tool};
-use lab_runtime::view::Action;
+use lab_runtime::{machine::Time, view::Action};
 use lab_sim::{goal::Evidence, sim::World};
 
 use crate::{
@@ -144,6 +144,9 @@ pub(crate) fn run(
                     look(world, evidence);
                 }
                 world.run_observed(left, evidence);
+                if let Some(us) = line::microseconds(&filled) {
+                    world.run_until(Time(world.now().0.saturating_add(us % 1000)));
+                }
             }
             Line::Until(condition) => {
                 let mut waited = 0;

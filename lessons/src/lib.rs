@@ -17,6 +17,7 @@
 //!   `worked_designs`, `citation` (their sources).
 //! - `sizing`: the capacity calculator.
 //! - Validation: `check`.
+//! - `from_session`: writes a lesson that replays a Sandbox session.
 //!
 //! The format of each other file of the course is described in the module that reads it: `course.toml` in `course`,
 //! `merged.toml` in `merged`, `glossary.md` in `glossary`, `handbook/` in `handbook`, `errors/` in `error_pages`,
@@ -43,6 +44,7 @@ pub mod error_pages;
 pub mod exercise;
 mod fill;
 mod fork;
+pub mod from_session;
 pub mod glossary;
 pub mod handbook;
 pub mod interview;

@@ -55,6 +55,7 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
     let (verb, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
     let words: Vec<&str> = rest.split_whitespace().collect();
     match verb {
+        "wait" if let Some(us) = microseconds(text) => Ok(Line::Wait(us / 1000)),
         "wait" => Ok(Line::Wait(duration_ms(rest)?)),
         "until" => Expr::parse(rest, variables).map(Line::Until).map_err(|error| error.to_string()),
         "step" => rest.parse().map(Line::Step).map_err(|_| format!("{rest:?} is not a number of events")),
@@ -72,6 +73,11 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
         },
         _ => read_action(text).map(Line::Act),
     }
+}
+
+/// Returns the duration of a line such as `wait 250us`, of which [`Line::Wait`] has only the whole milliseconds.
+pub(crate) fn microseconds(text: &str) -> Option<u64> {
+    text.trim().strip_prefix("wait ")?.strip_suffix("us")?.trim().parse().ok()
 }
 
 /// Whether the script command `text` acts on the simulated cluster, as `kill 1` does. Returns `false` for the commands

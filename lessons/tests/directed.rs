@@ -2,6 +2,8 @@
 
 #[path = "directed/lines.rs"]
 mod lines;
+#[path = "directed/sessions.rs"]
+mod sessions;
 
 use std::{fs, path::Path, process::Command};
 

@@ -43,6 +43,10 @@ pub(super) enum LessonCommand {
     New {
         /// Directory for the lesson's files, which is created if necessary
         dir: PathBuf,
+        /// Write a lesson that replays this link from the Sandbox's Share button, or only its `#s=` part. Use `-` to
+        /// read a long link from standard input
+        #[arg(long, value_name = "LINK")]
+        from: Option<String>,
     },
     /// Show a lesson in the web page, and reload the page whenever its files change
     Serve(serve::ServeArgs),
@@ -87,7 +91,7 @@ pub(super) struct CheckArgs {
 pub(super) fn lesson(command: &LessonCommand, page: Files) -> Outcome {
     match command {
         LessonCommand::List { json } => list(*json),
-        LessonCommand::New { dir } => new::run(dir),
+        LessonCommand::New { dir, from } => new::run(dir, from.as_deref()),
         LessonCommand::Serve(args) => serve::run(args, page),
         LessonCommand::Check(args) => run_check(args),
         LessonCommand::Coverage { json } => {

@@ -19,6 +19,7 @@ mod help;
 mod initial_voters;
 mod json_log;
 mod lesson;
+mod link;
 mod log_dump;
 mod log_export;
 mod manual;

@@ -10,7 +10,10 @@ use lab_sim::{
 };
 use serde_json::json;
 
-use super::{print, simulate};
+use super::{
+    link::{warn_of_other_release, with_tilde},
+    print, simulate,
+};
 use crate::base::failure::{Failure, Outcome, While};
 
 #[derive(Debug, Args)]
@@ -116,19 +119,9 @@ fn session(bytes: &[u8], as_json: bool) -> Outcome<String> {
             "`&if=` compares two runs, which only the page does; remove it to replay the first".into(),
         ));
     }
-    // Mail programs and chat clients may escape the tilde before the check digits.
-    let text = match text.rsplit_once("%7E") {
-        Some((before, check)) if !text.contains('~') => format!("{before}~{check}"),
-        _ => text.to_owned(),
-    };
-    let session = Session::from_link(&text).map_err(|error| no_session(error.to_string()))?;
-    let this_release = env!("CARGO_PKG_VERSION");
-    if let Some((_, release)) = text.split_once("&release=").filter(|(_, release)| *release != this_release) {
-        eprintln!(
-            "warning: this link was made with Kafka Lab {:.20}, and {this_release} is replaying it. Details and timings may \
-             differ.",
-            release.escape_debug().to_string()
-        );
+    let session = Session::from_link(&with_tilde(text)).map_err(|error| no_session(error.to_string()))?;
+    if let Some((_, release)) = text.split_once("&release=") {
+        warn_of_other_release(release);
     }
     let began = Instant::now();
     let world = World::from_session(&session).map_err(Failure::new)?;

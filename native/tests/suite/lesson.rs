@@ -113,6 +113,34 @@ fn a_new_lesson_overwrites_nothing() {
     assert!(!home.path().join("lesson.toml").exists());
 }
 
+#[test]
+fn a_shared_session_becomes_a_lesson_or_nothing_is_written() {
+    let mut session = lab_sim::sim::Session::new("one-broker", 7);
+    session.actions.push((lab_runtime::machine::Time(6_000_001), lab_sim::sim::read_action("kill 1").unwrap()));
+    let link = lab_sim::sim::Session { cursor: session.actions[0].0, ..session }.to_link();
+    let new = |home: &TempDir, link: &str| {
+        lab(&["lesson", "new", "mine", "--from", link]).current_dir(home.path()).output().unwrap()
+    };
+
+    for (address, expected) in [
+        (format!("http://127.0.0.1:8080/lab/#s={link}&release=0.6.0"), "\"kill 1\""),
+        (format!("#s={}&if=P1.acks%3D0", link.replace('~', "%7E")), "P1.acks=0"),
+    ] {
+        let home = TempDir::new().unwrap();
+        let output = new(&home, &address);
+        assert!(output.status.success(), "{output:?}");
+        assert!(fs::read_to_string(home.path().join("mine/lesson.toml")).unwrap().contains(expected));
+        assert!(check_from(home.path(), "mine").status.success());
+    }
+
+    for (address, why) in [(&link[..link.len() - 1], "damaged or truncated"), ("#lesson=keys", "has no `#s=`")] {
+        let home = TempDir::new().unwrap();
+        let output = new(&home, address);
+        assert!(!output.status.success() && stderr(&output).contains(why), "{output:?}");
+        assert!(!home.path().join("mine").exists());
+    }
+}
+
 /// Tests each `lessons/tests/new-VERSION`, which that release's `lesson new` wrote. The check plays every step.
 #[test]
 fn the_new_lessons_of_releases_still_load_and_play() {

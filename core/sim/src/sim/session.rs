@@ -52,6 +52,10 @@ pub enum LinkError {
 }
 
 impl Session {
+    /// The seed of a Sandbox whose address names only a scenario.
+    #[doc(hidden)]
+    pub const PAGE_SEED: u64 = 0x7F3A;
+
     pub fn new(scenario: &str, seed: u64) -> Self {
         Self { scenario: scenario.into(), seed, actions: Vec::new(), cursor: Time::ZERO }
     }

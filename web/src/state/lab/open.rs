@@ -20,7 +20,7 @@ use crate::{
 
 /// The default random seed of the Sandbox, the page for experimenting freely with a simulated cluster. It is fixed so
 /// that all users see the same run.
-pub(super) const SEED: u64 = 0x7F3A;
+pub(super) const SEED: u64 = crate::state::backend::Session::PAGE_SEED;
 
 /// The definition of the simulated cluster on the home page: the `sandbox` preset with slower traffic. All four record
 /// keys of producer P1 hash to `orders-0`, the partition that the page shows. Its records are so far apart that each is
