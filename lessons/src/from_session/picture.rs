@@ -18,7 +18,7 @@ const MAX_CLIENTS: usize = 4;
 const MAX_CALLOUTS: usize = 3;
 const MAX_CALLOUT_CHARS: usize = 80;
 /// The fields by which a callout's pattern selects its event.
-const IDENTIFYING_FIELDS: [&str; 7] = ["node", "broker", "a", "b", "topic", "partition", "group"];
+const IDENTIFYING_FIELDS: [&str; 8] = ["node", "broker", "a", "b", "topic", "partition", "group", "reader"];
 
 #[derive(Default)]
 pub(super) struct Picture {
@@ -59,10 +59,11 @@ impl Picture {
         }
 
         let group = match subject {
-            Some(Subject::Group(group)) => picture.add_group(view, group),
-            _ => None,
+            Some(Subject::Group(group)) => Some(group),
+            _ => view.consumers().filter(|it| nodes.contains(&it.id)).find_map(|it| it.group_id.as_ref()),
         };
-        if group.is_none() || has_servers {
+        let group = group.and_then(|group| picture.add_group(view, group));
+        if group.is_none() || has_servers || matches!(subject, Some(Subject::Partition(_) | Subject::Quorum)) {
             let partition = match subject {
                 Some(Subject::Partition(partition)) => Some(partition.clone()),
                 _ => written_partition(actions, facts),

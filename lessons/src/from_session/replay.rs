@@ -102,6 +102,9 @@ pub(super) fn run(session: &Session) -> Result<Replay, String> {
     for (index, &(first, last)) in spans.iter().enumerate() {
         let next = spans.get(index + 1).map_or(Time::MAX, |(next, _)| *next);
         let actions = Vec::from_iter(session.actions.iter().filter(|(at, _)| (first..=last).contains(at)));
+        // The last step includes the moment that was shared, if that came soon after.
+        let shared = session.cursor.min(last.plus_ms(MAX_AFTER_MS));
+        let last = if next == Time::MAX { last.max(Time(shared.0.saturating_sub(MIN_AFTER_MS * 1000))) } else { last };
         steps.push(run.step(first, last, next, &actions)?);
     }
 
@@ -170,7 +173,7 @@ impl Run {
 
         self.run_until(next.min(last.plus_ms(MIN_AFTER_MS)))?;
         let limit = next.min(last.plus_ms(MAX_AFTER_MS));
-        while self.world.now() < limit && self.is_pending(first, &focus) {
+        while self.world.now() < limit && self.is_pending(&focus) {
             self.run_until(limit.min(self.world.now().plus_ms(1000)))?;
         }
 
@@ -243,9 +246,10 @@ impl Run {
         Diagnosis::of(view, evidence, focus)
     }
 
-    /// Whether an action since `since` has an effect still to come, such as a time-out.
-    fn is_pending(&self, since: Time, focus: &TopicPartition) -> bool {
-        self.narratives.at(&self.world.view(), since, focus).iter().any(|narrative| !narrative.is_over)
+    /// Whether an action of this or an earlier step has an effect still to come, such as a time-out.
+    fn is_pending(&self, focus: &TopicPartition) -> bool {
+        let Diagnosis { health, narratives, .. } = self.diagnose(&self.world.view(), focus);
+        health.countdown.is_some() || narratives.iter().any(|narrative| !narrative.is_over)
     }
 
     /// Returns the lines of `narratives` from `since` on that no earlier step has.

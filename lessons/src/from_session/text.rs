@@ -123,11 +123,11 @@ fn outcome(step: &Step) -> String {
     )
 }
 
-/// Returns the Sandbox's status line.
+/// Returns the Sandbox's status line, as in "Healthy: all replicas are in sync."
 fn health(health: &Health) -> String {
     let parts = [&health.symptom, &health.cause].map(|text| prose(text.trim_end_matches('.')));
     let parts = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty()));
-    format!("**Status:** {}.", parts.join(". "))
+    format!("{}.", parts.join(": "))
 }
 
 /// Returns `text` with each word that could be read as markup, such as the topic `__a__`, as code.

@@ -63,7 +63,7 @@ fn the_text_of_users_is_neither_markup_nor_a_value() {
     let actions = [(9_000_000, "produce::_a_::=%60:%7Bx%7D%3B%20%0A%23%20[a](b)"), (12_000_000, "stop A")];
     let words = replayed(&session(scenario, &actions)).words;
 
-    let prose = String::from_iter(words.split('`').step_by(2)).replace("**Status:**", "");
+    let prose = String::from_iter(words.split('`').step_by(2));
     assert!(!prose.contains(['_', '*', '[']) && !words.contains('{'), "{words}");
 }
 
