@@ -8,7 +8,7 @@
 //! - in the built-in course, each term is introduced before use, and the `editorial` rules hold.
 //!
 //! See `introduced` and `terms` (terminology), `scripts` (actions), `moments` (points at which a question may be
-//! asked), `moves`, `directed`, `knobs`, `questions`, `sentences` and `what_if`.
+//! asked), `moves`, `directed`, `knobs`, `pins`, `questions`, `sentences` and `what_if`.
 
 mod directed;
 mod editorial;
@@ -16,6 +16,7 @@ mod introduced;
 pub(crate) mod knobs;
 mod moments;
 mod moves;
+mod pins;
 mod questions;
 mod scripts;
 mod sentences;
@@ -32,8 +33,8 @@ use lab_common::sorted::{SortedMap, SortedSet};
 use lab_sim::sim::Scenario;
 use serde::Serialize;
 
-use self::sentences::UnshownSentences;
-use crate::{Diagnostic, Lesson, LessonFiles};
+use self::{pins::Pins, sentences::UnshownSentences};
+use crate::{Diagnostic, Lesson, LessonFiles, diagnostic::SEE_FORMAT};
 
 /// The result of checking a lesson.
 #[derive(Debug, Default, Serialize)]
@@ -177,6 +178,7 @@ struct Check<'a> {
     /// reported as a problem.
     differing: SortedSet<String>,
     unsaid: UnshownSentences,
+    pins: Pins,
 }
 
 impl<'a> Check<'a> {
@@ -191,6 +193,7 @@ impl<'a> Check<'a> {
             asked: 0,
             differing: SortedSet::new(),
             unsaid: UnshownSentences::of(lesson),
+            pins: Pins::default(),
         }
     }
 
@@ -219,10 +222,21 @@ impl<'a> Check<'a> {
     /// `of` is the lesson section at fault, such as `quiz.NAME`, and `cure` is a hint for the fix. `when` gives the
     /// seed and the point in the run, or is empty.
     fn report(&mut self, of: &str, when: &str, problem: impl Into<String>, cure: impl Into<String>) {
-        let problem = problem.into();
-        let kind = problem.chars().filter(|c| !c.is_ascii_digit()).collect();
-        let text = if when.is_empty() { problem } else { format!("{when}: {problem}") };
-        self.found.entry((of.to_string(), kind)).or_insert(self.lesson.diagnostic(of, text, cure));
+        self.add(of, when, self.lesson.diagnostic(of, problem, cure));
+    }
+
+    /// Like [`Self::report`], at the line of section `key` in `en.md` that contains `text`.
+    fn report_text(&mut self, key: &str, text: &str, when: &str, problem: String) {
+        let in_section = self.lesson.diagnostic(&format!("words.{key}"), problem, SEE_FORMAT);
+        self.add(key, when, Diagnostic { line: self.lesson.words.line_with(key, text), ..in_section });
+    }
+
+    fn add(&mut self, of: &str, when: &str, mut diagnostic: Diagnostic) {
+        let kind = diagnostic.problem.chars().filter(|c| !c.is_ascii_digit()).collect();
+        if !when.is_empty() {
+            diagnostic.problem.insert_str(0, &format!("{when}: "));
+        }
+        self.found.entry((of.to_string(), kind)).or_insert(diagnostic);
     }
 }
 

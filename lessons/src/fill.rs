@@ -1,8 +1,12 @@
 //! Fills placeholders in lesson text: `Broker {leader} leads {partition}`.
+//!
+//! Only a name in braces is a placeholder, so JSON needs no escapes. `\{name}` is the text `{name}`.
 
 use std::collections::BTreeMap;
 
 use lab_sim::goal::{Evidence, Expr, GoalError, Scope, Value};
+
+use crate::markdown;
 
 /// The named values that a lesson's `{placeholders}` and goal expressions can refer to.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -51,21 +55,15 @@ impl Variables {
     pub fn fill(&self, text: &str) -> String {
         let mut filled = String::new();
         let mut rest = text;
-        while let Some((before, after)) = rest.split_once('{') {
-            filled.push_str(before);
-            let Some((name, after)) = after.split_once('}') else {
-                filled.push('{');
-                rest = after;
-                continue;
-            };
-            match self.0.get(name) {
-                None | Some(Value::None) => filled.push('…'),
-                Some(value) => filled.push_str(&value.to_string()),
+        while let Some((before, name, after)) = split_placeholder(rest) {
+            match (before.strip_suffix('\\'), self.0.get(name)) {
+                (Some(before), _) => filled.extend([before, "{", name, "}"]),
+                (None, None | Some(Value::None)) => filled.extend([before, "…"]),
+                (None, Some(value)) => filled.extend([before, &value.to_string()]),
             }
             rest = after;
         }
-        filled.push_str(rest);
-        filled
+        filled + rest
     }
 }
 
@@ -73,16 +71,40 @@ impl Variables {
 pub(crate) fn placeholders(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let mut rest = text;
-    while let Some((_, after)) = rest.split_once('{') {
-        let Some((name, after)) = after.split_once('}') else { break };
-        found.push(name);
+    while let Some((before, name, after)) = split_placeholder(rest) {
+        found.extend((!before.ends_with('\\')).then_some(name));
         rest = after;
     }
     found
 }
 
-/// Splits `text` into sentences.
+/// Returns the text that [`Variables::fill`] turns into `text`.
+pub(crate) fn escape_placeholders(text: &str) -> String {
+    let mut escaped = String::new();
+    let mut rest = text;
+    while let Some((before, name, after)) = split_placeholder(rest) {
+        escaped.extend([before, "\\{", name, "}"]);
+        rest = after;
+    }
+    escaped + rest
+}
+
+/// Returns the text before the first `{name}`, that name, and the text after it.
+fn split_placeholder(text: &str) -> Option<(&str, &str, &str)> {
+    text.match_indices('{').find_map(|(at, _)| {
+        let inside = &text[at + 1..];
+        let length = inside.find(|it: char| !it.is_alphanumeric() && !"_-.".contains(it))?;
+        let (name, rest) = inside.split_at(length);
+        Some((&text[..at], name, rest.strip_prefix('}')?)).filter(|_| name.contains(char::is_alphanumeric))
+    })
+}
+
+/// Splits `text` into sentences. A list or a table stays whole, because it would fall apart without one of them.
 pub(crate) fn sentences(text: &str) -> Vec<&str> {
+    if markdown::is_blocks(text) {
+        return vec![text];
+    }
+
     let (mut found, mut begin, mut code) = (Vec::new(), 0, false);
     for (at, letter) in text.char_indices() {
         code ^= letter == '`';
@@ -98,6 +120,16 @@ pub(crate) fn sentences(text: &str) -> Vec<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_an_unescaped_name_in_braces_is_a_placeholder() {
+        let variables = Variables([("n".into(), 3.into())].into());
+        let text = r#"{"eur": {n}} {} \{n} {"#;
+
+        assert_eq!(placeholders(text), ["n"]);
+        assert_eq!(variables.fill(text), r#"{"eur": 3} {} {n} {"#);
+        assert_eq!(variables.fill(&escape_placeholders(text)), text);
+    }
 
     #[test]
     fn a_sentence_waits_for_its_values() {

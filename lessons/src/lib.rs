@@ -4,7 +4,8 @@
 //!
 //! - Loading: `course` (lesson order), `library` (lesson files), `raw` (file formats), `model` (validated lessons),
 //!   `scene` and `what_if` (additions for the scene view), `exercise` (`exercise.toml`, commands for a real cluster),
-//!   `merged` (`merged.toml`, the names of absorbed lessons), `catalog` (titles and search terms).
+//!   `merged` (`merged.toml`, the names of absorbed lessons), `catalog` (titles and search terms), `words` and
+//!   `markdown` (`en.md`).
 //! - `directed`: steps that decide what is drawn, and their pictures.
 //! - Running: `progress` (a learner's state in a lesson), `changes` and `outlook` (the reply to a move), `glossary`
 //!   (terms).
@@ -50,6 +51,7 @@ pub mod handbook;
 pub mod interview;
 mod library;
 mod line;
+pub mod markdown;
 pub mod merged;
 mod model;
 mod moment;
@@ -79,7 +81,7 @@ pub use progress::{GoalState, Progress};
 pub use reply::{Kind, Reply};
 pub use scene::{Part, SCENE_VERBS, Scene, SceneStep, Snippet};
 pub use stand_in::{StandIn, stand_in};
-pub use words::{Inline, Words, inline};
+pub use words::{Image, Inline, Words, inline};
 
 pub use crate::deprecated::root::*;
 

@@ -18,7 +18,7 @@ use lab_sim::goal::Expr;
 use self::former::Former;
 pub(crate) use self::{
     reader::Reader,
-    scenes::{step_lines, waiting_lines},
+    scenes::{SCENE_LABELS, step_lines, waiting_lines},
 };
 use crate::{
     Kind, LessonFiles, SceneStep, Words, alert, cluster_quiz,
@@ -201,13 +201,15 @@ impl Lesson {
         let (lesson, quiz, english) =
             (source("lesson.toml", folder.lesson), source("quiz.toml", folder.quiz), source("en.md", folder.words));
         let quizzes = toml_of::<RawQuizzes>(&quiz).map_err(|problem| vec![problem]);
-        let words = Words::read(folder.words);
 
+        let words = Words::default();
         let mut reader = Reader { lesson, quiz, english, words, predates_expects: false, troubles: Vec::new() };
         let read = if folder.name == cluster_quiz::NAME {
+            reader.words = Words::of_lesson(&english, false, &mut reader.troubles);
             reader.bank(toml_of(&lesson).map_err(|problem| vec![problem])?, quizzes?)
         } else {
             let raw: RawLesson = toml_of(&lesson).map_err(|problem| vec![problem])?;
+            reader.words = Words::of_lesson(&english, raw.has_scenes(), &mut reader.troubles);
             reader.predates_expects = raw.number.is_some();
             reader.lesson(folder.name, raw, quizzes?)
         };

@@ -88,7 +88,7 @@ impl Progress {
     /// Returns the lesson's account of the event that broke the goal that [`Self::unmet`] names.
     pub fn breach(&self, lesson: &Lesson) -> Option<String> {
         let goal = self.goals(lesson).into_iter().find(|goal| goal.broken && !goal.met)?;
-        let text = lesson.words.paragraphs(&format!("goal.{}", goal.name)).join(" ");
+        let text = crate::markdown::join(lesson.words.paragraphs(&format!("goal.{}", goal.name)));
         Some(self.variables(lesson).fill_known_sentences(&text)).filter(|text| !text.is_empty())
     }
 

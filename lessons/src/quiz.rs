@@ -10,7 +10,7 @@ use lab_sim::{
 use thiserror::Error;
 
 pub use crate::fork::Reveal;
-use crate::{Kind, Lesson, Reply, Template, Variables, Words, fork::fork, model::AnsweredBy};
+use crate::{Kind, Lesson, Reply, Template, Variables, Words, fork::fork, markdown, model::AnsweredBy};
 
 pub use crate::deprecated::quiz::*;
 
@@ -264,7 +264,7 @@ fn offers(
 
 pub(crate) fn stem(words: &Words, key: &str) -> String {
     let heading = words.heading(key).to_string();
-    [vec![heading], words.paragraphs(key).to_vec()].concat().join(" ").trim().to_string()
+    markdown::join(&[vec![heading], words.paragraphs(key).to_vec()].concat())
 }
 
 /// Returns (text, explanation) for the answer option `name`, from the item `- name: text | why` in section `key` of the

@@ -219,6 +219,10 @@ impl RawLesson {
     pub(crate) fn is_directed(&self) -> bool {
         self.steps.first().is_some_and(|step| !step.subject.is_empty())
     }
+
+    pub(crate) fn has_scenes(&self) -> bool {
+        self.is_directed() || self.steps.first().is_some_and(|first| first.scene.is_some())
+    }
 }
 
 impl RawStep {

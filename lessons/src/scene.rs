@@ -4,7 +4,7 @@ use std::fmt;
 
 pub use lab_picture::Scene;
 
-use crate::{Inline, directed::Direction, inline};
+use crate::{Inline, directed::Direction, markdown};
 
 /// Returns the kinds of element that `scene` draws, such as `isr` or `broker`. A lesson step can highlight
 /// them or link its text to them.
@@ -206,7 +206,7 @@ impl Part {
 
     /// Returns the part that the first link in a lesson's `text` names.
     pub fn first_in(text: &str) -> Option<Self> {
-        inline(text).into_iter().find_map(|piece| match piece {
+        markdown::spans(text).into_iter().find_map(|piece| match piece {
             Inline::Tie { part, .. } => Some(Self::parse(&part)),
             _ => None,
         })

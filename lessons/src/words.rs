@@ -1,10 +1,20 @@
-//! A lesson's text, in one file per language: `# Title`, then sections that start with `## key: heading`.
+//! A lesson's text, in one CommonMark file per language: `# Title`, then sections that start with `## key: heading`.
 //!
-//! A section has paragraphs and list items, which start with `- ` or `1. `. Inline markup is `code`, **strong**,
-//! `[text](part)` for a link to a part of the scene, and `{placeholders}`. In the built-in course, numbers must be
-//! placeholders, so that they cannot contradict the cluster.
+//! A section has paragraphs and other blocks, which are shown in order, and items such as `- button: Send`, which are
+//! looked up. [`crate::markdown`] parses each of them once its `{placeholders}` are filled in. In the built-in course,
+//! numbers must be placeholders, so that they cannot contradict the cluster.
 
-use crate::diagnostic::{Diagnostic, Source};
+mod read;
+
+use crate::{
+    diagnostic::{Diagnostic, Source},
+    directed::read::{PICTURE_LABELS, STEP_LABELS},
+    markdown,
+    model::SCENE_LABELS,
+};
+
+/// The sections of a lesson that have no labelled lines.
+pub(crate) const PROSE_SECTIONS: [&str; 4] = ["takeaway", "done", "simplified", "for-real"];
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Words {
@@ -12,56 +22,58 @@ pub struct Words {
     /// The lesson's one-sentence summary: the text between its title and its first section.
     pub summary: String,
     sections: Vec<Section>,
+    images: Vec<Image>,
+    mistakes: Vec<Mistake>,
 }
 
+/// An image that a lesson's text takes from a file.
 #[derive(Clone, Debug, PartialEq)]
+pub struct Image {
+    /// The file's address as it is written, relative to the lesson's directory.
+    pub path: String,
+    /// The source that [`markdown::parse`] gives it, which is unique among all lessons.
+    pub source: String,
+    pub line: usize,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
 struct Section {
     key: String,
     heading: String,
     paragraphs: Vec<String>,
     items: Vec<String>,
     line: usize,
+    /// The section's lines as they are written, with their numbers.
+    lines: Vec<(usize, String)>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct Mistake {
+    line: usize,
+    problem: String,
+    cure: &'static str,
 }
 
 impl Words {
+    /// Reads a file in which every list item is looked up.
     pub(crate) fn read(text: &str) -> Self {
-        // As in Markdown, a line ends with LF, CRLF or CR.
-        let lines = text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.trim_end().split('\r'));
+        read::read(text, "", &|_, _| false)
+    }
 
-        let mut words = Self::default();
-        let mut open = false;
-        for (number, line) in lines.enumerate() {
-            // On some keyboards, the modifier for `#` also turns the next space into a no-break space.
-            let line = line.trim().replace("#\u{a0}", "# ");
-            let line = line.as_str();
-            if let Some(rest) = line.strip_prefix("## ") {
-                let (key, heading) = rest.split_once(':').unwrap_or((rest, ""));
-                let (key, heading) = (key.trim().to_string(), heading.trim().to_string());
-                let section = Section { key, heading, paragraphs: Vec::new(), items: Vec::new(), line: number + 1 };
-                words.sections.push(section);
-                open = false;
-            } else if let Some(title) = line.strip_prefix("# ") {
-                words.title = title.to_string();
-            } else if line.is_empty() {
-                open = false;
-            } else if let Some(section) = words.sections.last_mut() {
-                let numbered = line.split_once(". ").filter(|(n, _)| n.parse::<u8>().is_ok()).map(|(_, text)| text);
-                if let Some(item) = line.strip_prefix("- ").or(numbered) {
-                    section.items.push(item.to_string());
-                    open = true;
-                } else if open && !section.items.is_empty() {
-                    extend(section.items.last_mut(), line);
-                } else if open {
-                    extend(section.paragraphs.last_mut(), line);
-                } else {
-                    section.paragraphs.push(line.to_string());
-                    open = true;
-                }
-            } else {
-                extend(Some(&mut words.summary), line);
-            }
-        }
+    /// Reads a lesson's `en.md`, and adds its mistakes to `troubles`. Unless the lesson `has_scenes`, every item of a
+    /// step is the label of a button.
+    pub(crate) fn of_lesson(source: &Source<'_>, has_scenes: bool, troubles: &mut Vec<Diagnostic>) -> Self {
+        let is_prose = |key: &str, item: &str| {
+            PROSE_SECTIONS.contains(&key) || has_scenes && key.starts_with("step.") && !has_step_label(item)
+        };
+        let mut words = read::read(source.text, source.folder, &is_prose);
+        words.title = markdown::plain(&words.title);
+        troubles.extend(words.mistakes.drain(..).map(|it| source.at_line(it.line, it.problem, it.cure)));
         words
+    }
+
+    pub fn images(&self) -> &[Image] {
+        &self.images
     }
 
     fn section(&self, key: &str) -> Option<&Section> {
@@ -128,18 +140,25 @@ impl Words {
         self.section(key).map_or(1, |section| section.line)
     }
 
+    /// Returns the first line of section `key` that contains `text`, or else the line of its heading.
+    pub(crate) fn line_with(&self, key: &str, text: &str) -> usize {
+        let mut lines = self.section(key).into_iter().flat_map(|section| &section.lines);
+        lines.find(|(_, line)| line.contains(text)).map_or_else(|| self.line(key), |(number, _)| *number)
+    }
+
     pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
         self.sections.iter().map(|section| section.key.as_str())
     }
 }
 
-fn extend(text: Option<&mut String>, line: &str) {
-    if let Some(text) = text {
-        if !text.is_empty() {
-            text.push(' ');
-        }
-        text.push_str(line);
-    }
+/// Whether `item` starts with the label of a step's line, or with a misspelling of one, which must be reported.
+fn has_step_label(item: &str) -> bool {
+    let Some((word, _)) = item.split_once(':') else { return false };
+    let is_near = |label: &&str| {
+        let max_edits = label.len() / 5;
+        word.len() <= label.len() + max_edits && strsim::damerau_levenshtein(word, label) <= max_edits
+    };
+    STEP_LABELS.iter().chain(&PICTURE_LABELS).chain(&SCENE_LABELS).any(is_near)
 }
 
 /// A span of text with its inline formatting.
@@ -155,7 +174,8 @@ pub enum Inline {
     },
 }
 
-/// Parses the inline markup of lesson text into spans: plain text, code, bold text, and links to diagram elements.
+/// Parses the markup of the lab's own messages into spans: plain text, code, bold text, and links to diagram elements.
+/// Unlike a lesson's text they are not CommonMark, because they contain names such as `_orders_` without escapes.
 pub fn inline(text: &str) -> Vec<Inline> {
     let with_ties = |piece| match piece {
         Inline::Plain(text) => ties(&text),
@@ -249,5 +269,44 @@ mod tests {
         for ending in ["\r\n", "\r", "\r\r\n"] {
             assert_eq!(Words::read(&text.replace('\n', ending)), expected, "{ending:?}");
         }
+    }
+
+    fn of_lesson(text: &str) -> Words {
+        let mut troubles = Vec::new();
+        let words = Words::of_lesson(&Source { folder: "mine", file: "en.md", text }, true, &mut troubles);
+        assert!(troubles.is_empty(), "{troubles:?}");
+        words
+    }
+
+    #[test]
+    fn code_comments_and_html_do_not_change_the_structure() {
+        let words = of_lesson(
+            "# Title\n## step.a: A\n<!--\n## step.b\n\n- hint: No\n-->\n```sh\n# ${HOME}\n```\n<script>x <!-- y -->\n\
+             - button: Go\n\nIt is\nwrapped.\n",
+        );
+
+        assert_eq!(words.title, "Title");
+        assert_eq!(Vec::from_iter(words.keys()), ["step.a"]);
+        assert_eq!(words.paragraphs("step.a"), ["```sh\n# $\\{HOME}\n```\n", "<script>x", "It is wrapped."]);
+        assert_eq!(words.items("step.a"), ["button: Go"]);
+    }
+
+    #[test]
+    fn only_labels_and_their_misspellings_are_taken_from_a_list() {
+        let words =
+            of_lesson("## step.a\n- acks: all\n  - nested\n- buton: Go\n\n* hint: shown\n## takeaway\n1. done: x\n");
+
+        assert_eq!(words.paragraphs("step.a"), ["- acks: all\n  - nested\n", "* hint: shown\n"]);
+        assert_eq!(words.items("step.a"), ["buton: Go"]);
+        assert_eq!(words.paragraphs("takeaway"), ["1. done: x\n"]);
+    }
+
+    #[test]
+    fn links_and_images_get_their_full_addresses() {
+        let words = of_lesson("## step.a\n[A][x], [x][], [![`B`](b.png)][x]\n\n[x]: https://example.org\n");
+        let expected = "[A](<X>), [x](<X>), [![`B`](<mine/b.png>)](<X>)".replace('X', "https://example.org");
+
+        assert_eq!(words.paragraphs("step.a"), [expected]);
+        assert_eq!(words.images(), [Image { path: "b.png".into(), source: "mine/b.png".into(), line: 2 }]);
     }
 }

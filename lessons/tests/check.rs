@@ -150,7 +150,7 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
             "{leadr}",
             "\"leadr\" is not defined",
         ),
-        ("lesson.toml", "kind = \"observe\"", "kind = \"look\"", "\"look\"", "predict, act, observe, explain"),
+        ("lesson.toml", "kind = \"observe\"", "kind = \"look\"", "\"look\"", "predict, act, observe, explain, play"),
         ("en.md", "## step.wait:", "## step.weit:", "", "no section step.wait"),
         ("en.md", "session of {session_s} seconds", "session of 9 seconds", "session of 9", "spell it out as a word"),
         ("en.md", "in leader epoch {now_epoch}", "in leader epoch {epok}", "", "{epok} in step.predict is not defined"),

@@ -10,7 +10,8 @@ use crate::{
         self, Captions, Direction, Play, Take,
         picture::{Body, Picture, Row, Tone},
     },
-    inline, quiz,
+    fill::placeholders,
+    markdown, quiz,
 };
 
 /// More callouts than this crowd the picture.
@@ -51,6 +52,7 @@ impl Check<'_> {
                 }
             }
         }
+        self.report_unknown_pins();
         if takes.last().is_some_and(|take| !take.ending.progress.passed) {
             self.report("goal", "", "the steps do not meet every goal", "make the goals match the steps");
         }
@@ -59,7 +61,11 @@ impl Check<'_> {
     /// Checks the picture of a closing question. Borrowed rows are not the author's choice, so only the course fails.
     fn show_me(&mut self, before: &Take, step: usize) {
         let is_own = directed::of(&self.lesson.steps[step]).is_some_and(|it| !it.is_borrowed);
-        let problems = match before.then_question(self.lesson, step, self.lesson.seed) {
+        let take = before.then_question(self.lesson, step, self.lesson.seed);
+        if let Some(take) = take.as_ref().ok().filter(|_| is_own) {
+            self.pins.observe(self.lesson, take);
+        }
+        let problems = match take {
             Ok(take) if is_own || self.rules == Rules::Course => take.plan.problems,
             Ok(_) => Vec::new(),
             Err(why) => vec![why],
@@ -97,6 +103,7 @@ impl Check<'_> {
         let captions = Captions::of(lesson, take.step);
         let before = take.plan.draw(lesson, &take.premise.progress, false);
         let after = take.plan.draw(lesson, &take.ending.progress, true);
+        self.pins.observe(lesson, take);
         let mut problems = take.plan.problems.clone();
         if take.plan.control(lesson).is_some_and(|id| after.rows.iter().all(|row| row.id != id)) {
             problems.push("`control` names a row that is not drawn".into());
@@ -131,24 +138,48 @@ impl Check<'_> {
         let lines = ["instruction", "button", "question", "target", "hint", "aside"].map(|label| captions.line(label));
         let opening_texts =
             lesson.words.paragraphs(&captions.key).iter().map(String::as_str).chain(lines.into_iter().flatten());
+        let pictures = [&before, &after];
         for text in opening_texts.chain(direction.options.iter().map(|(name, _)| captions.first("option", name))) {
-            problems.extend(text_problems(text, premise, [&before, &after]));
+            self.text(&captions.key, when, text, premise, pictures);
         }
         for text in lesson.words.paragraphs(&captions.after_key()) {
-            problems.extend(text_problems(text, ending, [&before, &after]));
+            self.text(&captions.after_key(), when, text, ending, pictures);
             if is_editorial {
                 problems.extend(missing_values(text, ending, &after));
             }
         }
         let replies = direction.options.iter().filter_map(|(name, _)| captions.named("option", name, premise)?.pop());
         for text in replies.chain(take.outcome.holding.first().map(|name| captions.first("reply", name))) {
-            problems.extend(text_problems(text, ending, [&before, &after]));
+            self.text(&captions.key, when, text, ending, pictures);
             if is_editorial {
                 problems.extend(missing_values(text, ending, &after));
             }
         }
         for problem in problems {
             self.report(&captions.key, when, problem, SEE_FORMAT);
+        }
+    }
+
+    /// Reports the placeholders of `text` that have no value, and its links to parts that neither picture draws. `key`
+    /// is its section.
+    fn text(&mut self, key: &str, when: &str, text: &str, variables: &Variables, pictures: [&Picture; 2]) {
+        let mut holes = placeholders(text).into_iter().map(|name| format!("{{{name}}}"));
+        if let Some(hole) = holes.find(|hole| !variables.knows(hole)) {
+            self.report_text(key, &hole, when, format!("a placeholder has no value in: {}", text.trim_end()));
+        }
+
+        let drawn: Vec<Part> = pictures.into_iter().flat_map(parts).map(|part| Part::parse(&part)).collect();
+        for span in markdown::spans(text) {
+            let Inline::Tie { part: written, .. } = span else { continue };
+            let part = variables.fill(&written);
+            if !drawn.iter().any(|it| it.matches(&Part::parse(&part))) {
+                self.report_text(
+                    key,
+                    &format!("]({written}"),
+                    when,
+                    format!("the text links to {part}, which is not drawn"),
+                );
+            }
         }
     }
 }
@@ -176,23 +207,6 @@ fn stray_callouts(row: &Row) -> Vec<String> {
     let names = Vec::from_iter(system.parties().into_iter().map(|(name, _)| name));
     let stray = row.notes.iter().filter_map(|note| note.item.as_deref()).filter(|item| !names.contains(item));
     stray.map(|item| format!("a callout is on {item}, which is not drawn; write one of {}", names.join(", "))).collect()
-}
-
-/// Returns the placeholders of `text` that have no value, and its links to parts that neither picture draws.
-fn text_problems(text: &str, variables: &Variables, pictures: [&Picture; 2]) -> Vec<String> {
-    let mut problems = Vec::new();
-    if !variables.knows(text) {
-        problems.push(format!("a placeholder has no value in: {text}"));
-    }
-    let drawn: Vec<Part> = pictures.into_iter().flat_map(parts).map(|part| Part::parse(&part)).collect();
-    for piece in inline(&variables.fill(text)) {
-        if let Inline::Tie { part, .. } = piece
-            && !drawn.iter().any(|it| it.matches(&Part::parse(&part)))
-        {
-            problems.push(format!("the text links to {part}, which is not drawn"));
-        }
-    }
-    problems
 }
 
 /// Returns a problem for each value that `text` names and `picture` does not show.

@@ -56,6 +56,11 @@ pub(super) fn problems(lesson: &Lesson, files: &LessonFiles) -> Vec<Diagnostic> 
     };
     let is_listed = course::place(files.name).is_some();
     require(is_listed, "lessons/course.toml does not list this lesson", "add it to a module, in teaching order");
+    require(
+        lesson.words.images().is_empty(),
+        "en.md has an image",
+        "draw it as a row, because the page embeds no files",
+    );
     require(!raw.sources.is_empty(), "no source is given", "write sources = [\"class, KIP or command\", ...]");
     require(!raw.goals.is_empty(), "the lesson has no goal", "write a [[goal]] that the steps meet");
     if raw.is_incident {

@@ -8,7 +8,7 @@ use super::Check;
 use crate::{
     Inline, Lesson, StepKind, Variables,
     course::{self, LearningPath},
-    glossary, inline, lessons,
+    glossary, lessons, markdown,
 };
 
 impl Check<'_> {
@@ -114,7 +114,7 @@ impl Reading {
     /// learner may skip other text.
     fn text(&mut self, key: &str, text: &str, introduces: bool) {
         // Variable names are not terms.
-        for piece in inline(&Variables::default().fill(text)) {
+        for piece in markdown::spans(&Variables::default().fill(text)) {
             match piece {
                 // Setting names and keys are explained by their context.
                 Inline::Code(_) => {}

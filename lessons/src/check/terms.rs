@@ -1,7 +1,7 @@
 //! Checks that a scene lesson declares its key terms and that its steps use them.
 
 use super::Check;
-use crate::{Inline, Words, inline};
+use crate::{Words, markdown};
 
 impl Check<'_> {
     pub(super) fn terms_are_used(&mut self) {
@@ -26,7 +26,5 @@ impl Check<'_> {
 /// Returns the paragraphs, list items and heading of the lesson section `key` as one lower-case string without markup.
 fn plain_text(words: &Words, key: &str) -> String {
     let texts = words.paragraphs(key).iter().chain(words.items(key)).map(String::as_str).chain([words.heading(key)]);
-    let pieces = texts.flat_map(|text| inline(text).into_iter().chain([Inline::Plain("\n".into())]));
-    let text = |(Inline::Plain(text) | Inline::Code(text) | Inline::Strong(text) | Inline::Tie { text, .. })| text;
-    pieces.map(text).collect::<String>().to_lowercase()
+    texts.map(|text| markdown::plain(text) + "\n").collect::<String>().to_lowercase()
 }

@@ -22,8 +22,8 @@ use crate::{
 };
 
 /// The labels of the lines that may also stand in the section `picture`.
-const PICTURE_LABELS: [&str; 8] = ["name", "pin", "done", "busy", "held", "again", "dropped", "empty"];
-const STEP_LABELS: [&str; 13] = [
+pub(crate) const PICTURE_LABELS: [&str; 8] = ["name", "pin", "done", "busy", "held", "again", "dropped", "empty"];
+pub(crate) const STEP_LABELS: [&str; 13] = [
     "instruction",
     "result",
     "button",
@@ -346,7 +346,7 @@ impl Reader<'_> {
         for label in ["instruction", "button", "aside", "question", "target", "hint"] {
             if self.words.labels(&key, label).count() > 1 {
                 let problem = format!("en.md has several lines `- {label}:` for this step");
-                self.report(self.lesson, &step.name, problem, "join them, because only one is shown");
+                self.report_text(&key, &format!("- {label}:"), problem, "join them, because only one is shown");
             }
         }
         let named = |label, items: &'_ [RawNamed], count| {

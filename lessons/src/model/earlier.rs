@@ -48,11 +48,11 @@ impl Reader<'_> {
     pub(super) fn diagram(&mut self, name: &Text, names: &[String]) -> String {
         let key = format!("diagram.{}", name.get_ref());
         self.section(self.lesson, name, &key, names);
-        let mut found = self.label_mistakes(&key, &DIAGRAM_LABELS, &["box"]);
+        self.check_labels(&key, &DIAGRAM_LABELS, &["box"]);
         let malformed = self.words.labels(&key, "box").filter(|text| text.split(" | ").count() != 3);
         let cure = "write \"- box: name | Title | Detail\"";
-        found.extend(malformed.map(|text| (format!("the box {text:?} does not have three fields"), cure.into())));
-        self.report_words(&key, found);
+        let found = malformed.map(|text| (format!("the box {text:?} does not have three fields"), cure.into()));
+        self.report_words(&key, found.collect());
         key
     }
 

@@ -14,6 +14,7 @@ use crate::{
     fill::placeholders,
     line::{self, Line, duration_ms},
     raw::{RawLesson, RawQuizzes, Text},
+    words::PROSE_SECTIONS,
 };
 
 pub(crate) struct Reader<'a> {
@@ -61,6 +62,7 @@ impl<'a> Reader<'a> {
         for (step, scene) in raw.steps.into_iter().zip(scene_steps) {
             let key = format!("step.{}", step.name.get_ref());
             place(key.clone(), &source, &step.name);
+            step.pins.iter().for_each(|pin| place(format!("{key}.pin.{}", pin.get_ref()), &source, pin));
             self.section(source, &step.name, &key, &step_names);
             let count = self.words.items(&key).len();
             if count != step.offer.len() && scene.is_none() {
@@ -70,7 +72,7 @@ impl<'a> Reader<'a> {
             for line in &step.offer {
                 self.line(source, line, &names, &quiz_names);
             }
-            let known = ["predict", "act", "observe", "explain"];
+            let known = ["predict", "act", "observe", "explain", "play"];
             let kind = match step.engine_kind() {
                 "predict" => StepKind::Predict(step.quiz.as_ref().map(|q| q.get_ref().clone()).unwrap_or_default()),
                 "act" => StepKind::Act,
@@ -182,6 +184,9 @@ impl<'a> Reader<'a> {
         let alert = raw.alert.as_ref().map(|alert| self.alert(alert));
         sections.extend(alert.is_some().then_some("alert"));
         sections.extend(directed_sections.iter().map(String::as_str));
+        for key in PROSE_SECTIONS {
+            self.check_values(key, &step_names);
+        }
         self.check_sections(&steps, &goals, &templates, &sections);
         // Reaching the summary passes a directed lesson. Any other would be passed from the start.
         if !is_directed && (goal_names.is_empty() || steps.is_empty()) {
@@ -192,8 +197,9 @@ impl<'a> Reader<'a> {
         directed::closing::lend_pictures(&mut steps, &templates);
         let former = self.former(raw.former.as_ref(), &steps);
         // An unlisted lesson comes after the course, so that its pictures may use every term.
-        let (number, module) =
-            course::place(name).unwrap_or_else(|| (crate::course_entries().len() as u32 + 1, "Course".into()));
+        let (number, module) = course::place(name).unwrap_or_else(|| {
+            (crate::course_entries().len() as u32 + 1, crate::entry(name).map_or("Course", |it| it.module).into())
+        });
         Lesson {
             name: name.into(),
             number,

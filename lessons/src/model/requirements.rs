@@ -23,7 +23,11 @@ impl Reader<'_> {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
             return;
         }
-        let line = self.words.line(key);
+        self.check_values(key, names);
+    }
+
+    /// Checks that the section `key`, if there is one, uses only the placeholders in `names`.
+    pub(super) fn check_values(&mut self, key: &str, names: &[String]) {
         let paragraphs = self.words.paragraphs(key);
         let texts: Vec<String> = paragraphs
             .iter()
@@ -36,8 +40,11 @@ impl Reader<'_> {
             for hole in placeholders(&text) {
                 if !names.iter().any(|name| name == hole) {
                     let problem = format!("the value {{{hole}}} in {key} is not defined");
-                    let cure = format!("define it under [facts] or [live], or use one of {}", names.join(", "));
-                    self.troubles.push(self.english.at_line(line, problem, cure));
+                    let names = names.join(", ");
+                    let cure = format!(
+                        "define it under [facts] or [live], write \\{{{hole}}} for text, or use one of {names}"
+                    );
+                    self.report_text(key, &format!("{{{hole}}}"), problem, cure);
                 }
             }
         }

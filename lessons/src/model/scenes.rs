@@ -6,13 +6,14 @@ use super::{Script, Step, StepKind, reader::Reader};
 use crate::{
     Inline, Part, SCENE_VERBS, Scene, SceneStep, Snippet,
     alert::{Rule, Task, Trial},
-    inline, line,
+    line, markdown,
     quiz::evidence_key,
     raw::{RawAlert, RawLesson, RawStep, Text},
 };
 
 /// The labels allowed in a lesson step's `- label: text` list items in `en.md`.
-const LABELS: [&str; 8] = ["instruction", "button", "result", "hint", "aside", "offer", "reply", "unmet"];
+pub(crate) const SCENE_LABELS: [&str; 8] =
+    ["instruction", "button", "result", "hint", "aside", "offer", "reply", "unmet"];
 /// The parts that stand beside any scene.
 const SIDE_PARTS: [&str; 2] = ["box", "properties"];
 const MAX_SPEED: u32 = 10;
@@ -40,7 +41,7 @@ impl Reader<'_> {
         let uses_scenes = |step: &&RawStep| {
             step.scene.is_some() || !step.highlight.is_empty() || !step.lines.is_empty() || step.speed.is_some()
         };
-        if !lesson.is_directed() && steps.first().is_none_or(|first| first.scene.is_none()) {
+        if !lesson.has_scenes() {
             if let Some(step) = steps.iter().find(uses_scenes) {
                 let problem = "scene, highlight, do and speed need a scene from the first step on";
                 self.report(self.lesson, &step.name, problem, "name one in the first step, as in scene = \"flow\"");
@@ -189,32 +190,40 @@ impl Reader<'_> {
             "act" => &["instruction"],
             _ => &[],
         };
-        let mut found = self.label_mistakes(&key, &LABELS, required);
+        self.check_labels(&key, &SCENE_LABELS, required);
+
         let texts = self.words.paragraphs(&key).iter().chain(self.words.items(&key));
-        found.extend(texts.flat_map(|text| inline(text)).filter_map(|piece| match piece {
-            Inline::Tie { part, .. } => unknown_part(scene, &part),
-            _ => None,
-        }));
-        self.report_words(&key, found);
+        for span in Vec::from_iter(texts.flat_map(|text| markdown::spans(text))) {
+            if let Inline::Tie { part, .. } = span
+                && let Some((problem, cure)) = unknown_part(scene, &part)
+            {
+                self.report_text(&key, &format!("]({part}"), problem, cure);
+            }
+        }
     }
 
     /// Checks the labels of the `- label: text` items in section `key` of `en.md`. Every label must be in `known`, and
-    /// every label in `required` must occur. Returns one (problem, fix hint) pair per violation.
-    pub(super) fn label_mistakes(&self, key: &str, known: &[&str], required: &[&str]) -> Vec<(String, String)> {
-        let has_label = |item: &&String| item.split_once(": ").is_some_and(|(label, _)| known.contains(&label));
-        let unknown = self.words.items(key).iter().filter(|item| !has_label(item));
-        let unknown = unknown
-            .map(|item| (format!("{item:?} has no known label"), format!("start it with one of {}", known.join(", "))));
+    /// every label in `required` must occur.
+    pub(crate) fn check_labels(&mut self, key: &str, known: &[&str], required: &[&str]) {
+        for item in self.words.items(key).to_vec() {
+            if item.split_once(": ").is_none_or(|(label, _)| !known.contains(&label)) {
+                let cure = match known {
+                    [] => "start a list item with * instead".to_owned(),
+                    _ => format!("start it with one of {}, or with * for a list item", known.join(", ")),
+                };
+                let start = format!(" {}", item.split(' ').next().unwrap_or_default());
+                self.report_text(key, &start, format!("{item:?} has no known label"), cure);
+            }
+        }
+
         let missing = required.iter().filter(|label| self.words.has(key) && self.words.label(key, label).is_none());
-        unknown
-            .chain(missing.map(|label| (format!("{key} has no {label}"), format!("add the line \"- {label}: ...\""))))
-            .collect()
+        let found = missing.map(|label| (format!("{key} has no {label}"), format!("add the line \"- {label}: ...\"")));
+        self.report_words(key, found.collect());
     }
 
-    /// Reports the mistakes that [`Self::label_mistakes`] finds.
-    pub(crate) fn check_labels(&mut self, key: &str, known: &[&str], required: &[&str]) {
-        let found = self.label_mistakes(key, known, required);
-        self.report_words(key, found);
+    /// Reports a problem at the line of section `key` that contains `text`.
+    pub(crate) fn report_text(&mut self, key: &str, text: &str, problem: String, cure: impl Into<String>) {
+        self.troubles.push(self.english.at_line(self.words.line_with(key, text), problem, cure));
     }
 
     pub(super) fn report_words(&mut self, key: &str, found: Vec<(String, String)>) {

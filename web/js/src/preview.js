@@ -12,6 +12,7 @@ export async function showPreview(screen, progress) {
   const address = new URLSearchParams(location.hash.slice(1));
   const files = JSON.parse(document.getElementById('lessons')?.textContent ?? '{}');
   const file = String(files[address.get('lesson') ?? '']);
+  // A teacher's lesson has another prefix, because its text may use all of Markdown.
   if (!file.startsWith('lesson-')) return;
 
   const response = await fetch(file);
@@ -36,7 +37,8 @@ export async function showPreview(screen, progress) {
  */
 export function readPreview(words, step) {
   // Only the running cluster has the values of the placeholders.
-  const text = words.replaceAll('\r', '').replace(/\[([^[\]]*)\]\([^)]*\)/g, '$1').replace(/\{\w+\}/g, '…');
+  const text = words.replaceAll('\r', '').replace(/^```[^]*?^```|<!--[^]*?-->/gm, '')
+    .replace(/\[([^[\]]*)\]\([^)]*\)/g, '$1').replace(/\{\w+\}/g, '…');
   const [introduction, ...sections] = text.split(/^## /m);
   const [title, ...summary] = introduction.trim().split('\n');
 

@@ -22,7 +22,10 @@ use crate::{
     views::{
         cluster::ClusterPicture,
         motion::pace_label,
-        widgets::{mirror::WholeMirror, text::filled},
+        widgets::{
+            markdown::{formatted, paragraph},
+            mirror::WholeMirror,
+        },
     },
 };
 
@@ -111,8 +114,8 @@ fn step_text(lesson: &Lesson, course: &CourseView, is_over: bool) -> Html {
         let texts = lesson.words.paragraphs(key).iter().map(|text| variables.fill_known_sentences(text)).chain(extra);
         html! {
             <>
-                <h2>{ filled(&variables.fill(lesson.words.heading(key))) }</h2>
-                { for texts.map(|text| html! { <p>{ filled(&text) }</p> }) }
+                <h2>{ formatted(&variables.fill(lesson.words.heading(key))) }</h2>
+                { for texts.map(|text| paragraph(&text)) }
             </>
         }
     };

@@ -1,9 +1,9 @@
 //! Downloads lesson files on demand. The page's HTML lists the file names (written by `xtask/page`), so that
 //! caching the page also caches the files.
 
-use std::collections::BTreeMap;
+use std::{cell::RefCell, collections::BTreeMap};
 
-use lab_common::sorted::SortedSet;
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_lessons::{
     answers::{self, Answer},
     cluster_quiz, course_entries,
@@ -27,6 +27,11 @@ const NAMES: &str = "lessons";
 /// The name of the file of model answers to interview questions, as listed in the page's index of downloadable files.
 pub(crate) const ANSWERS: &str = "asked.md";
 
+thread_local! {
+    /// The `data:` URL of each image in the downloaded lessons, by its source.
+    static IMAGES: RefCell<SortedMap<String, AttrValue>> = const { RefCell::new(SortedMap::new()) };
+}
+
 /// The state of the downloads that a button has started.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) enum Loading {
@@ -46,12 +51,17 @@ struct File {
     words: String,
     quiz: String,
     exercise: Option<String>,
+    #[serde(default)]
+    images: BTreeMap<String, String>,
 }
 
 impl File {
     fn register(self, name: &str) {
         if let Some(text) = self.exercise {
             lab_lessons::exercise::register(name, text);
+        }
+        for (source, url) in self.images {
+            IMAGES.with_borrow_mut(|all| all.insert(source, url.into()));
         }
         register(name, [self.lesson, self.words, self.quiz]);
     }
@@ -145,13 +155,9 @@ pub(crate) async fn fetch_all(mut names: Vec<&str>, on_progress: &dyn Fn(usize, 
     Err(format!("{failed} did not load. Check your connection and try again."))
 }
 
-/// Registers the lesson that `kafka-lab lesson serve` has put into the page's HTML, if any.
-pub(crate) fn register_served() {
-    if let Some(name) = embedded::<String>("served-name")
-        && let Some(file) = embedded::<File>("served-lesson")
-    {
-        file.register(&name);
-    }
+/// Returns the address of the image that a lesson's text calls `source`.
+pub(crate) fn image(source: &str) -> Option<AttrValue> {
+    IMAGES.with_borrow(|all| all.get(source).cloned())
 }
 
 /// Downloads the model answers for interview questions, unless they are loaded already. If that fails, `answers::all()`
@@ -240,4 +246,13 @@ async fn fetch_text(address: &str) -> Option<String> {
     let answer = JsFuture::from(web_sys::window()?.fetch_with_str(address)).await.ok()?;
     let answer: Response = answer.dyn_into().ok().filter(Response::ok)?;
     JsFuture::from(answer.text().ok()?).await.ok()?.as_string()
+}
+
+/// Registers the lesson that `kafka-lab lesson serve` has put into the page's HTML, if any.
+pub(crate) fn register_served() {
+    if let Some(name) = embedded::<String>("served-name")
+        && let Some(file) = embedded::<File>("served-lesson")
+    {
+        file.register(&name);
+    }
 }

@@ -17,7 +17,7 @@ use crate::{
         memory::{Memory, SavedPosition},
         path,
     },
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 const RUN: &str = "Run the cluster";
@@ -221,7 +221,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     html! {
         <div class="ls-action">
             if !has_task {
-                <p class={classes!("ls-instruction", class)} role="status">if let Some(line) = line { <Glyph name={glyph} /><span>{ filled(&line) }</span> }</p>
+                <p class={classes!("ls-instruction", class)} role="status">if let Some(line) = line { <Glyph name={glyph} /><span>{ formatted(&line) }</span> }</p>
                 <div class="ls-moves">
                     { course.scene.reply.as_ref().filter(|_| !props.is_summary).map(|it| reply(&lab, it)) }
                     if !course.is_incident && verdict != Some(Verdict::Lost) { { offers(&lab, course) } }
@@ -240,7 +240,7 @@ pub(super) fn offers(lab: &Lab, course: &CourseView) -> Html {
     let button = |(index, label): &(usize, String)| {
         let (lab, index) = (lab.clone(), *index);
         let is_wrong = latest.is_some_and(|it| it.offer == Some(index) && it.verdict == Verdict::Wrong);
-        html! { <button key={index} class={classes!("ui-button", is_wrong.then_some("is-wrong"))} onclick={move |_| lab.take_offer(index)}><span>{ filled(label) }</span></button> }
+        html! { <button key={index} class={classes!("ui-button", is_wrong.then_some("is-wrong"))} onclick={move |_| lab.take_offer(index)}><span>{ formatted(label) }</span></button> }
     };
     html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
 }

@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::{action::offers, pane::goals, reply::reply};
 use crate::{
     state::lab::{CourseView, Lab},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 pub(super) fn task(lab: &Lab, lesson: &Lesson, course: &CourseView) -> Html {
@@ -15,7 +15,7 @@ pub(super) fn task(lab: &Lab, lesson: &Lesson, course: &CourseView) -> Html {
     html! {
         <section class="ls-task" aria-label="Task" tabindex="-1">
             { course.scene.reply.as_ref().map(|it| reply(lab, it)) }
-            <p>{ instruction.map(|text| filled(&course.variables.fill_known_sentences(text))) }</p>
+            <p>{ instruction.map(|text| formatted(&course.variables.fill_known_sentences(text))) }</p>
             { goals(lesson, course, true) }
             { offers(lab, course) }
         </section>

@@ -3,14 +3,14 @@
 use std::cmp::Ordering;
 
 use gloo::{events::EventListener, utils::history};
-use lab_lessons::{Lesson, directed};
+use lab_lessons::{Lesson, directed, markdown};
 use yew::prelude::*;
 
 use crate::state::{context::use_lab, lab::CourseView, memory::Memory};
 
 /// Returns a step's number, with its heading unless that needs the step's own values.
 pub(super) fn step_name(lesson: &Lesson, step: usize) -> String {
-    let heading = lesson.words.heading(&format!("step.{}", lesson.steps[step].name)).replace('`', "");
+    let heading = markdown::plain(lesson.words.heading(&format!("step.{}", lesson.steps[step].name)));
     if heading.contains('{') { format!("Step {}", step + 1) } else { format!("Step {}: {heading}", step + 1) }
 }
 

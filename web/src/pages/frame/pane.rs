@@ -25,7 +25,7 @@ use crate::{
     },
     views::{
         quiz::{Layout, QuestionForm},
-        widgets::text::filled,
+        widgets::markdown::formatted,
     },
 };
 
@@ -117,7 +117,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
     let text = prose.paragraphs(words.paragraphs(&key));
     html! {
         <>
-            <h2 aria-live="polite">{ filled(&course.variables.fill(words.heading(&key))) }</h2>
+            <h2 aria-live="polite">{ formatted(&course.variables.fill(words.heading(&key))) }</h2>
             { text }
             { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
             if step.scene.as_ref().is_some_and(SceneStep::has_alert) { <AlertForm test={course.alert.clone()} /> }
@@ -139,8 +139,8 @@ fn stored_answer(lesson: &Lesson, course: &CourseView, kind: &StepKind) -> Html 
     let verdict = if *is_right { "Your answer was correct: " } else { "Your answer was not correct: " };
     html! {
         <>
-            if course.variables.knows(stem) { <p>{ filled(&course.variables.fill(stem)) }</p> }
-            <p class="ls-answer"><b>{ verdict }</b>{ filled(given) }</p>
+            if course.variables.knows(stem) { <p>{ formatted(&course.variables.fill(stem)) }</p> }
+            <p class="ls-answer"><b>{ verdict }</b>{ formatted(given) }</p>
         </>
     }
 }
@@ -177,11 +177,11 @@ fn more(lab: &Lab, course: &CourseView, can_test_out: bool) -> Html {
 pub(super) fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
         let key = format!("goal.{}", goal.name);
-        let label = filled(&course.variables.fill(lesson.words.heading(&key)));
+        let label = formatted(&course.variables.fill(lesson.words.heading(&key)));
         // Only goals of lessons without scenes have hints.
         let hints = lesson.words.items(&key).iter().filter(|_| is_shown && !goal.met);
         let hints = hints.map(
-            |hint| html! { <details><summary>{ "Hint" }</summary>{ filled(&course.variables.fill_known_sentences(hint)) }</details> },
+            |hint| html! { <details><summary>{ "Hint" }</summary>{ formatted(&course.variables.fill_known_sentences(hint)) }</details> },
         );
         let (glyph, state) = if goal.met { ("done", ", met") } else { ("todo", ", not met") };
         let is_missed = goal.broken && !goal.met;

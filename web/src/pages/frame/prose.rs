@@ -1,13 +1,16 @@
 //! Renders a step's text. A term that links to a part of the scene is styled like that part, and hovering over either
 //! highlights both.
 
-use lab_lessons::{Inline, Part, Variables, glossary, inline};
+use lab_lessons::{Inline, Part, Variables, glossary};
 use yew::prelude::*;
 
 use crate::{
     base::icon::Glyph,
     state::model::key::KeyStyle,
-    views::widgets::text::{explained, split_suffix, unbroken},
+    views::widgets::{
+        markdown::{formatted_with, paragraph_with},
+        text::{linked, split_suffix, unbroken},
+    },
 };
 
 /// A renderer for the text of one lesson step. It explains each glossary term where the term first appears.
@@ -26,13 +29,23 @@ impl<'a> Prose<'a> {
     /// variables has no value. Returns `None` if no text remains.
     pub(super) fn render(&mut self, text: &str) -> Option<Html> {
         let text = Some(self.variables.fill_known_sentences(text)).filter(|text| !text.is_empty())?;
+        Some(formatted_with(&text, &mut |spans| self.spans(spans)))
+    }
+
+    pub(super) fn paragraphs(&mut self, texts: &[String]) -> Html {
+        let variables = self.variables;
+        let known = texts.iter().map(|text| variables.fill_known_sentences(text));
+        known.map(|text| paragraph_with(&text, &mut |spans| self.spans(spans))).collect()
+    }
+
+    fn spans(&mut self, spans: Vec<Inline>) -> Html {
         let mut piece = |piece| match piece {
-            Inline::Plain(text) => explained(&text, &mut self.explained),
-            Inline::Strong(text) => html! { <b>{ explained(&text, &mut self.explained) }</b> },
+            Inline::Plain(text) => linked(&text, &mut self.explained),
+            Inline::Strong(text) => html! { <b>{ linked(&text, &mut self.explained) }</b> },
             Inline::Code(text) => html! { <code>{ text }</code> },
             Inline::Tie { text, part } => tie(&text, &Part::parse(&part), self.pointed, &mut self.explained),
         };
-        let mut pieces = inline(&text).into_iter().peekable();
+        let mut pieces = spans.into_iter().peekable();
         let mut html = Vec::new();
         while let Some(next) = pieces.next() {
             let mut suffix = String::new();
@@ -45,11 +58,7 @@ impl<'a> Prose<'a> {
             }
             html.push(unbroken(piece(next), &suffix));
         }
-        Some(html.into_iter().collect())
-    }
-
-    pub(super) fn paragraphs(&mut self, texts: &[String]) -> Html {
-        texts.iter().filter_map(|text| self.render(text)).map(|text| html! { <p>{ text }</p> }).collect()
+        html.into_iter().collect()
     }
 }
 

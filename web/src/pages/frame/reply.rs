@@ -5,7 +5,7 @@ use yew::prelude::*;
 use crate::{
     base::icon::Glyph,
     state::lab::{Lab, MoveReply, Verdict},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 pub(super) fn reply(lab: &Lab, reply: &MoveReply) -> Html {
@@ -35,8 +35,8 @@ pub(super) fn reply(lab: &Lab, reply: &MoveReply) -> Html {
             </header>
             <div role="status">
                 if let Some(changes) = changes { <p>{ changes }</p> }
-                if let Some(why) = &reply.why { <p>{ filled(why) }</p> }
-                if let Some(unmet) = &reply.unmet { <p class="ls-unmet"><Glyph name="todo" /><span>{ filled(unmet) }</span></p> }
+                if let Some(why) = &reply.why { <p>{ formatted(why) }</p> }
+                if let Some(unmet) = &reply.unmet { <p class="ls-unmet"><Glyph name="todo" /><span>{ formatted(unmet) }</span></p> }
             </div>
         </section>
     }

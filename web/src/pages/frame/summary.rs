@@ -22,7 +22,10 @@ use crate::{
     },
     views::{
         quiz::{Layout, QuestionForm, Questions},
-        widgets::text::filled,
+        widgets::{
+            markdown::{formatted, paragraph},
+            text::filled,
+        },
     },
 };
 
@@ -41,8 +44,10 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
     let (words, mut prose) = (&lesson.words, Prose::new(&course.variables, None));
     let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
+    let heading =
+        if course.is_incident { "Incident solved".into() } else { course.variables.fill(words.heading(&key)) };
     let ending = if lesson.has_scenes() { "takeaway" } else { "done" };
-    let takeaway = words.paragraphs(ending).iter().map(|text| filled(&course.variables.fill_known_sentences(text)));
+    let takeaway = words.paragraphs(ending).iter().map(|text| paragraph(&course.variables.fill_known_sentences(text)));
     let (has_exercise, can_go_live) = (exercise::of(&lesson.name).is_some(), lesson.native && !lab.is_live());
     let quiz_me = Callback::from({
         let lab = lab.clone();
@@ -51,7 +56,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     let notes = html! {
         <>
             if words.has("simplified") {
-                <details><summary>{ words.heading("simplified") }</summary>{ prose.paragraphs(words.paragraphs("simplified")) }</details>
+                <details><summary>{ formatted(words.heading("simplified")) }</summary>{ prose.paragraphs(words.paragraphs("simplified")) }</details>
             }
             if has_exercise || can_go_live || words.has("for-real") {
                 <details><summary>{ exercise::TITLE }</summary>
@@ -63,12 +68,12 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     };
     html! {
         <div class="ls-summary">
-            <h2 aria-live="polite"><Glyph name="done" />{ if course.is_incident { "Incident solved" } else { words.heading(&key) } }</h2>
+            <h2 aria-live="polite"><Glyph name="done" />{ formatted(&heading) }</h2>
             if !course.is_incident { { prose.paragraphs(words.paragraphs(&key)) } }
             else if let Some((moves, fewest)) = course.acts { <p>{ score(moves, fewest) }</p> }
             <section class="ls-takeaway" aria-labelledby="takeaway">
-                <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ course.variables.fill(words.heading(ending)) }</h3>
-                { for takeaway.map(|text| html! { <p>{ text }</p> }) }
+                <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ formatted(&course.variables.fill(words.heading(ending))) }</h3>
+                { for takeaway }
             </section>
             if let Some(view) = &course.directed { { results(&lab, &lesson, course, view) } }
             if course.is_incident { <p class="ls-results"><button class="ui-button" onclick={quiz_me}>{ "Quiz me" }</button></p> }
@@ -100,7 +105,7 @@ fn results(lab: &Lab, lesson: &Lesson, course: &CourseView, view: &DirectedView)
         <>
             if let Some(it) = &view.success {
                 <p class="ls-results">
-                    { filled(&format!("**Your try {} met the target.** {}.", it.number, directed::settings(lesson, it))) }
+                    { formatted(&format!("**Your try {} met the target.** {}.", it.number, directed::settings(lesson, it))) }
                     <a class="ui-quiet" href={format!("#s={}", it.link)}>{ "Open this cluster in the Sandbox" }</a>
                 </p>
             }

@@ -18,7 +18,7 @@ use crate::{
         cluster::ClusterPicture,
         inspector::Inspector,
         quiz::{Layout, QuestionForm},
-        widgets::{health::HealthLine, text::filled},
+        widgets::{health::HealthLine, markdown::formatted},
     },
 };
 
@@ -31,7 +31,7 @@ pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
         <article class="ui-card iv-card">
             <h1 class="ui-label" ref={heading} tabindex="-1">{ format!("{} · {topic}", if is_computed { "Scenario" } else { "Knowledge check" }) }</h1>
             // In a follow-up stored by release 0.2.0, the text may be only a lead-in that ends with a colon. Omit it.
-            if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ filled(says) }</p> }
+            if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ formatted(says) }</p> }
             <QuestionForm active={(**active).clone()} layout={Layout::Card { sure: *sure }} />
             <Footer attempt={interview.attempt.clone()} />
         </article>

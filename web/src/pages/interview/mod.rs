@@ -23,7 +23,7 @@ use crate::{
         memory::InterviewAttempt,
         ui::Ui,
     },
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 #[derive(Properties, PartialEq)]
@@ -144,7 +144,7 @@ fn Footer(FooterProps { attempt, follow_up, children }: &FooterProps) -> Html {
             } else if attempt.holds_model_answer() {
                 <button type="button" class="ui-button is-primary" onclick={next(false)}>{ "Show the model answer" }<Glyph name="arrow" /></button>
             } else if attempt.has_follow_up() {
-                if let Some(question) = follow_up { <div><span class="ui-label">{ "Follow-up" }</span><h2>{ filled(question) }</h2></div> }
+                if let Some(question) = follow_up { <div><span class="ui-label">{ "Follow-up" }</span><h2>{ formatted(question) }</h2></div> }
                 <button type="button" class="ui-quiet" aria-label="Skip the follow-up" onclick={next(false)}>{ "Skip" }</button>
                 <button type="button" class="ui-button is-primary" onclick={next(true)}>{ "Answer the follow-up" }<Glyph name="arrow" /></button>
             } else {

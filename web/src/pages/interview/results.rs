@@ -11,7 +11,7 @@ use crate::{
         memory::{InterviewAttempt, Memory, Outcome, Readiness, Status},
         path,
     },
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 /// The maximum length of the "Results so far" and "Review next" lists beside an interview question.
@@ -28,7 +28,7 @@ pub(super) fn ResultsSoFar(ViewProps { interview }: &ViewProps) -> Html {
         html! {
             <li>
                 if is_current { <Glyph name="dot" class="is-current" /> } else { { mark(outcome) } }
-                <span>{ filled(&outcome.question) }</span>
+                <span>{ formatted(&outcome.question) }</span>
                 <small>{ verdict(attempt, outcome) }if is_current { { " · current question" } }</small>
             </li>
         }
@@ -125,17 +125,17 @@ fn details(attempt: &InterviewAttempt, outcome: &Outcome, again: Option<String>)
     let place = format!("Question {}{part}", outcome.round + 1);
     html! {
         <details open={!outcome.is_complete()}>
-            <summary>{ mark(outcome) }<span>{ filled(&outcome.question) }</span><Glyph name="down" /><small>{ format!("{place} · {}", verdict(attempt, outcome)) }</small></summary>
+            <summary>{ mark(outcome) }<span>{ formatted(&outcome.question) }</span><Glyph name="down" /><small>{ format!("{place} · {}", verdict(attempt, outcome)) }</small></summary>
             { given(outcome) }
             if !outcome.expected.is_empty() {
                 <div class="iv-model">
                     <span class="ui-label">{ if id.is_some() { "Model answer" } else { "Correct answer" } }</span>
-                    { for outcome.expected.iter().map(|text| html! { <p>{ filled(text) }</p> }) }
+                    { for outcome.expected.iter().map(|text| html! { <p>{ formatted(text) }</p> }) }
                 </div>
             }
             if !missed.is_empty() {
                 <span class="ui-label">{ "Key points you missed" }</span>
-                <ul class="iv-missed">{ for missed.into_iter().map(|text| html! { <li>{ filled(text) }</li> }) }</ul>
+                <ul class="iv-missed">{ for missed.into_iter().map(|text| html! { <li>{ formatted(text) }</li> }) }</ul>
             }
             <p class="iv-links">
                 if let Some(href) = again { <a {href}>{ "Try it again" }</a> }

@@ -11,7 +11,7 @@ use yew::prelude::*;
 use crate::{
     base::route::Review,
     state::memory::{Answer, Memory, Readiness, Scoring},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 /// The most open questions that are asked again at a time.
@@ -51,7 +51,7 @@ pub(super) fn missed_points(due: &[&Answer]) -> Html {
             count += points.len();
             ids.push(model.id.clone());
             rows.push(
-                html! { <div><h3>{ filled(&model.question) }</h3><ul class="iv-missed">{ for points }</ul></div> },
+                html! { <div><h3>{ formatted(&model.question) }</h3><ul class="iv-missed">{ for points }</ul></div> },
             );
         }
     }
@@ -109,7 +109,7 @@ fn question(answer: &Answer) -> Html {
     });
     html! {
         <li>
-            <a href={Review::Questions(vec![answer.key()]).address()}>{ filled(&text) }</a>
+            <a href={Review::Questions(vec![answer.key()]).address()}>{ formatted(&text) }</a>
             <small>{ answer.topic() }if answer.scoring == Scoring::Untaught { { " · not counted" } }{ lesson }</small>
         </li>
     }
@@ -124,5 +124,5 @@ fn point(point: &KeyPoint) -> Html {
         };
         Some(html! { <>{ " · " }<a {href}>{ entry(&evidence.lesson)?.title }</a></> })
     });
-    html! { <li>{ filled(&point.text) }{ link }</li> }
+    html! { <li>{ formatted(&point.text) }{ link }</li> }
 }

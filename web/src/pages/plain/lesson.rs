@@ -6,7 +6,6 @@ use lab_lessons::{
     Inline, Lesson, Progress, StepKind, Variables, course_entries,
     directed::{self, Captions, Direction, Take},
     glossary::{self, Piece},
-    inline,
 };
 use yew::prelude::*;
 
@@ -14,7 +13,10 @@ use super::{catalog::Step, figure, heading};
 use crate::{
     pages::{embed::solution, frame::snippet::snippet, site::Chapter},
     state::{backend::Sim, challenge},
-    views::widgets::text::filled,
+    views::widgets::{
+        markdown::{formatted, formatted_with, paragraph_with},
+        text::filled,
+    },
 };
 
 /// Renders a lesson's text, and links each glossary term where it first appears.
@@ -115,14 +117,14 @@ impl Writer<'_> {
         };
         html! {
             <section class="hb-section pl-step" id={step.name.clone()}>
-                <h2>{ filled(&title(&captions.key, premise)) }</h2>
+                <h2>{ formatted(&title(&captions.key, premise)) }</h2>
                 { text }
                 { scene.and_then(|scene| scene.code.as_ref()).map(snippet) }
-                if let Some(target) = line("target") { <p><b>{ "Target: " }</b>{ filled(&target) }</p> }
+                if let Some(target) = line("target") { <p><b>{ "Target: " }</b>{ formatted(&target) }</p> }
                 if direction.is_prediction() { { prediction(&captions, direction, take) } }
                 if has_picture { { figure(&step) } }
-                if let Some(result) = result { <h3>{ filled(&title(&after, ending)) }</h3>{ result } }
-                if let Some((label, text)) = aside { <details><summary>{ filled(label) }</summary><p>{ self.linked(text) }</p></details> }
+                if let Some(result) = result { <h3>{ formatted(&title(&after, ending)) }</h3>{ result } }
+                if let Some((label, text)) = aside { <details><summary>{ formatted(label) }</summary><p>{ formatted_with(text, &mut |spans| self.linked(spans)) }</p></details> }
             </section>
         }
     }
@@ -143,9 +145,9 @@ impl Writer<'_> {
         let cause = self.paragraphs("takeaway", &variables);
         Ok(html! {
             <section class="hb-section pl-step" id={step.name.clone()}>
-                <h2>{ filled(&variables.fill(lesson.words.heading(&key))) }</h2>
+                <h2>{ formatted(&variables.fill(lesson.words.heading(&key))) }</h2>
                 { report }
-                if let Some(task) = task { <p><b>{ "Your task: " }</b>{ filled(&task) }</p> }
+                if let Some(task) = task { <p><b>{ "Your task: " }</b>{ formatted(&task) }</p> }
                 { figure(&step) }
                 <details><summary>{ "Show the cause" }</summary>{ cause }</details>
             </section>
@@ -154,16 +156,16 @@ impl Writer<'_> {
 
     fn paragraphs(&mut self, key: &str, variables: &Variables) -> Html {
         let texts = self.lesson.words.paragraphs(key).iter().map(|text| variables.fill_known_sentences(text));
-        texts.filter(|text| !text.is_empty()).map(|text| html! { <p>{ self.linked(&text) }</p> }).collect()
+        texts.map(|text| paragraph_with(&text, &mut |spans| self.linked(spans))).collect()
     }
 
-    fn linked(&mut self, text: &str) -> Html {
+    fn linked(&mut self, spans: Vec<Inline>) -> Html {
         let piece = |piece| match piece {
             Inline::Plain(text) | Inline::Tie { text, .. } => self.terms(&text),
             Inline::Strong(text) => html! { <b>{ self.terms(&text) }</b> },
             Inline::Code(text) => html! { <code>{ text }</code> },
         };
-        inline(text).into_iter().map(piece).collect()
+        spans.into_iter().map(piece).collect()
     }
 
     fn terms(&mut self, text: &str) -> Html {
@@ -185,12 +187,12 @@ fn prediction(captions: &Captions<'_>, direction: &Direction, take: &Take) -> Ht
         let reply = captions.named("option", &name, premise).and_then(|mut fields| fields.pop()).unwrap_or_default();
         let verdict = if take.outcome.holding.contains(&name) { "Correct. " } else { "Not quite. " };
         html! {
-            <details><summary>{ filled(&text) }</summary><p><b>{ verdict }</b>{ filled(&take.outcome.variables.fill_known_sentences(reply)) }</p></details>
+            <details><summary>{ formatted(&text) }</summary><p><b>{ verdict }</b>{ formatted(&take.outcome.variables.fill_known_sentences(reply)) }</p></details>
         }
     };
     html! {
         <div class="pl-question">
-            <p><b>{ "Predict: " }{ filled(&premise.fill(captions.line("question").unwrap_or_default())) }</b></p>
+            <p><b>{ "Predict: " }{ formatted(&premise.fill(captions.line("question").unwrap_or_default())) }</b></p>
             { for captions.options(direction, premise).into_iter().map(option) }
         </div>
     }

@@ -4,7 +4,7 @@ use lab_common::id::TopicPartition;
 use lab_lessons::{
     Change, Changes, Inline, Part,
     directed::{Take, picture::Tone},
-    inline, interview,
+    interview, markdown,
     quiz::Reveal,
 };
 use lab_runtime::{machine::Time, view::ClusterView};
@@ -100,7 +100,7 @@ impl ActiveQuestion {
     /// Returns the evidence as callouts, once the outcome has played.
     pub(crate) fn callouts(&self) -> Option<Vec<Callout>> {
         let callout = |(text, part): (String, Option<Part>)| {
-            let unlinked = inline(&text).into_iter().map(|piece| match piece {
+            let unlinked = markdown::spans(&text).into_iter().map(|piece| match piece {
                 Inline::Plain(text) | Inline::Strong(text) | Inline::Tie { text, .. } => text,
                 Inline::Code(code) => format!("`{code}`"),
             });

@@ -35,7 +35,7 @@ pub(crate) use self::{group::FULL_PILE, moving::MovingPicture, parts::chip, syst
 pub(crate) use crate::views::widgets::style::{NARROW_PX, tile_class, tone_class};
 use crate::{
     base::{hooks::use_size, icon::Glyph},
-    views::{motion::use_revision, widgets::text::filled},
+    views::{motion::use_revision, widgets::markdown::formatted},
 };
 
 #[derive(Clone, Properties, PartialEq)]
@@ -178,7 +178,7 @@ impl Cx<'_> {
                     {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())} data-place={place}
                     style={(scroll != 0.0).then(|| format!("--scroll:{:.0}px", scroll * self.geometry.column_width()))}>
                     <div class="dr-head" hidden={!has_head} data-place={self.place(Spot::Head)}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
-                    <ul class="hide">{ for row.marks().into_iter().map(|mark| html! { <li>{ filled(&mark) }</li> }) }</ul>
+                    <ul class="hide">{ for row.marks().into_iter().map(|mark| html! { <li>{ formatted(&mark) }</li> }) }</ul>
                     { cells }
                     { self.anchors() }
                     { self.grip() }
@@ -231,8 +231,8 @@ pub(crate) fn who(it: &Party) -> Html {
 fn party(party: &Party, glyph: &'static str) -> Html {
     html! {
         <div class={classes!("dr-who", tone_class(party.tone))}>
-            <Glyph name={glyph} /><b>{ filled(&party.name) }</b>
-            if !party.state.is_empty() { <small>{ filled(&party.state) }</small> }
+            <Glyph name={glyph} /><b>{ formatted(&party.name) }</b>
+            if !party.state.is_empty() { <small>{ formatted(&party.state) }</small> }
         </div>
     }
 }

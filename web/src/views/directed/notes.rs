@@ -8,7 +8,7 @@ use super::{
     geometry::{cell, text_width},
     tone_class,
 };
-use crate::views::widgets::text::filled;
+use crate::views::widgets::markdown::formatted;
 
 /// The least distance of a callout's tip from its ends.
 const TIP_PX: f64 = 20.0;
@@ -152,10 +152,10 @@ pub(crate) fn callout(
 ) -> Html {
     let content = match (number, action) {
         (Some(number), Some((title, onclick))) => {
-            html! { <button {onclick} {title}><b>{ number }</b><span>{ filled(text) }</span></button> }
+            html! { <button {onclick} {title}><b>{ number }</b><span>{ formatted(text) }</span></button> }
         }
-        (Some(number), None) => html! { <p><b>{ number }</b><span>{ filled(text) }</span></p> },
-        (None, _) => html! { <span>{ filled(text) }</span> },
+        (Some(number), None) => html! { <p><b>{ number }</b><span>{ formatted(text) }</span></p> },
+        (None, _) => html! { <span>{ formatted(text) }</span> },
     };
     let tone = tone_class(tone);
     html! { <><i class={classes!("dr-tip", tone)} /><div class={classes!("dr-note", tone)} role="note" aria-label={text.replace('`', "")}>{ content }</div></> }

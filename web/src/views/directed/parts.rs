@@ -5,7 +5,7 @@ use lab_picture::{activity::Content, place::Spot};
 use yew::prelude::*;
 
 use super::{Cx, tone_class, who};
-use crate::{base::icon::Glyph, views::widgets::text::filled};
+use crate::{base::icon::Glyph, views::widgets::markdown::formatted};
 
 impl Cx<'_> {
     pub(super) fn messages(&self, messages: &Messages) -> Html {
@@ -42,13 +42,13 @@ impl Cx<'_> {
             html! {
                 <key={format!("{} {is_due}", messages.folded + index)}>
                     <div {class} style={covered.map(|share| format!("--covered:{share:.3}"))} aria-hidden="true">
-                        <span>{ filled(left) }</span>
+                        <span>{ formatted(left) }</span>
                         <div class="dr-wire">
                             <i>if hop.is_lost && hop.heading == Heading::Left { <Glyph name="fail" /> }</i>
-                            if !message.is_empty() { <b>{ filled(message) }</b> }
+                            if !message.is_empty() { <b>{ formatted(message) }</b> }
                             <i>if hop.is_lost && hop.heading == Heading::Right { <Glyph name="fail" /> }</i>
                         </div>
-                        <span data-place={self.place(Spot::Inbox).filter(|_| is_latest)}>{ filled(right) }</span>
+                        <span data-place={self.place(Spot::Inbox).filter(|_| is_latest)}>{ formatted(right) }</span>
                     </div>
                     if is_last_of_its_time { { self.notes_of(hop) } }
                 </>
@@ -62,7 +62,7 @@ impl Cx<'_> {
                 <i class={classes!("dr-post", "dr-part", "is-other", tone_class(other.tone), self.lit(&other.part))} data-part={other.part.clone()} data-place={self.place(Spot::Right)} />
                 <div class="dr-head is-other">{ who(other) }</div>
                 <small class="dr-earlier">if messages.folded > 0 { { format!("+{} earlier", messages.folded) } }</small>
-                if messages.hops.is_empty() { <small class="dr-quiet"><span>{ filled(quiet.map_or("No messages yet", |(_, text)| text)) }</span></small> }
+                if messages.hops.is_empty() { <small class="dr-quiet"><span>{ formatted(quiet.map_or("No messages yet", |(_, text)| text)) }</span></small> }
                 <div class="dr-hops">{ for hops.iter().enumerate().map(hop) }</div>
             </>
         }
@@ -105,7 +105,7 @@ impl Cx<'_> {
         html! {
             <div class="dr-text" aria-hidden="true">
                 { for lines.iter().map(line) }
-                if lines.is_empty() { <span class="dr-nothing">{ filled(quiet) }</span> }
+                if lines.is_empty() { <span class="dr-nothing">{ formatted(quiet) }</span> }
             </div>
         }
     }

@@ -26,7 +26,7 @@ use crate::{
             system::{Arrangement, gap_place},
             use_revision,
         },
-        widgets::text::filled,
+        widgets::markdown::formatted,
     },
 };
 
@@ -64,7 +64,7 @@ pub(crate) fn SystemView(props: &SystemProps) -> Html {
     let areas = system.stations.chunk_by(|a, b| a.area == b.area).map(|stations| drawing.area(stations));
     html! {
         <div class={classes!("sy-system", if arrangement == Arrangement::Lines { "is-level" } else { "is-upright" })} style={drawing.layout.style()} ref={area}>
-            <ul class="hide">{ for system.marks().into_iter().map(|mark| html! { <li>{ filled(&mark) }</li> }) }</ul>
+            <ul class="hide">{ for system.marks().into_iter().map(|mark| html! { <li>{ formatted(&mark) }</li> }) }</ul>
             <div class="sy-line sy-actors">{ for system.actors.iter().map(|actor| drawing.actor(actor)) }</div>
             <div class="sy-gap" data-place={gap_place().to_string()} />
             <div class="sy-line sy-stations" aria-hidden="true">{ for areas }</div>

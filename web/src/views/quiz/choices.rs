@@ -7,7 +7,7 @@ use super::{AnswerProps, Layout};
 use crate::{
     base::icon::Glyph,
     state::{context::use_lab, lab::Phase},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 /// A step's options up to this length stand side by side.
@@ -38,7 +38,7 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
             <label key={option.name.clone() + &option.text} class={if is_compact { compact_class } else { class }}>
                 <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={!active.is_open()} {onchange} />
                 if is_compact && active.is_judged() && option.right { <Glyph name="done" /> }
-                <span class="what">{ filled(&option.text) }</span>
+                <span class="what">{ formatted(&option.text) }</span>
                 if is_compact && !remark.is_empty() { <small>{ remark }</small> }
                 if !is_compact && active.is_judged() { { reason(option, verdict_label(question.kind, option.right, chosen, active.watch.is_some())) } }
             </label>
@@ -76,5 +76,5 @@ fn verdict_label(kind: Kind, right: bool, chosen: bool, is_shown: bool) -> &'sta
 /// Renders the feedback below an answer option after submission: a short label, followed by the option's explanation.
 /// `feedback` is the label's text, such as "Correct answer".
 pub(super) fn reason(option: &AnswerOption, feedback: &str) -> Html {
-    html! { <><span class="verdict">{ feedback.to_owned() }</span><span class="because">{ filled(&option.why) }</span></> }
+    html! { <><span class="verdict">{ feedback.to_owned() }</span><span class="because">{ formatted(&option.why) }</span></> }
 }

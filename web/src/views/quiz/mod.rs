@@ -29,7 +29,7 @@ use crate::{
         lab::{ActiveQuestion, Phase},
         ui::UiAction,
     },
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 /// The time in which the map adapts to a new height.
@@ -136,7 +136,7 @@ fn fields(answer: AnswerProps) -> Html {
     let is_later = !question.reveal.actions.is_empty() && active.is_open() && *layout == Layout::Pane;
     let text = html! {
         <>
-            <legend id="quiz-stem">{ filled(&question.stem) }</legend>
+            <legend id="quiz-stem">{ formatted(&question.stem) }</legend>
             if let Some(instead) = &active.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
             if let Some((command, printed)) = &question.output {
                 <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>

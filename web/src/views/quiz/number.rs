@@ -4,7 +4,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::{AnswerProps, choices::reason};
-use crate::{state::context::use_lab, views::widgets::text::filled};
+use crate::{state::context::use_lab, views::widgets::markdown::formatted};
 
 #[component]
 pub(super) fn Number(props: &AnswerProps) -> Html {
@@ -28,7 +28,7 @@ pub(super) fn Number(props: &AnswerProps) -> Html {
             if !active.is_open() {
                 { for shown.map(|option| html! {
                     <div key={option.name.clone()} class={if option.right { "option happened" } else { "option missed" }}>
-                        <span class="what">{ filled(&option.text) }</span>
+                        <span class="what">{ formatted(&option.text) }</span>
                         { reason(option, if option.right && props.active.watch.is_none() { "Correct answer" } else if option.right { "This is what happened" } else { "Your answer" }) }
                     </div>
                 }) }

@@ -4,7 +4,7 @@ use lab_lessons::quiz::AnswerOption;
 use yew::prelude::*;
 
 use super::{AnswerProps, choices::reason, use_focus_soon};
-use crate::{base::icon::Icon, state::context::use_lab, views::widgets::text::filled};
+use crate::{base::icon::Icon, state::context::use_lab, views::widgets::markdown::formatted};
 
 #[component]
 pub(super) fn Order(props: &AnswerProps) -> Html {
@@ -20,7 +20,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
                 true => ("option happened", "Correct position".to_owned()),
                 false => ("option missed", format!("You put this in position {}", stood + 1)),
             };
-            html! { <li key={option.name.clone()} {class}><span class="what">{ filled(&option.text) }</span>{ reason(option, &feedback) }</li> }
+            html! { <li key={option.name.clone()} {class}><span class="what">{ formatted(&option.text) }</span>{ reason(option, &feedback) }</li> }
         });
         return html! { <ol class="order" aria-label="What happened, in order">{ for rows }</ol> };
     }
@@ -42,7 +42,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
             arrow(option, later, to < count, onclick)
         };
         html! {
-            <li key={option.name.clone()} class="option"><span class="what">{ filled(&option.text) }</span>{ button(false) }{ button(true) }</li>
+            <li key={option.name.clone()} class="option"><span class="what">{ formatted(&option.text) }</span>{ button(false) }{ button(true) }</li>
         }
     });
     html! {

@@ -6,14 +6,14 @@ use yew::prelude::*;
 use super::{AnswerProps, Layout};
 use crate::{
     state::{context::use_lab, lab::ActiveQuestion},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 /// Renders what a compact layout announces about the answer. The strip hides its form once that is locked, so its
 /// status repeats the question and names the right option.
 pub(crate) fn status(active: &ActiveQuestion, layout: Layout) -> Html {
     let Ok(question) = &active.question else { return Html::default() };
-    let reply = |is_right: bool, why: &str| html! { <span><b class={if is_right { "is-good" } else { "is-bad" }}>{ word(is_right) }</b>{ " " }{ filled(why) }</span> };
+    let reply = |is_right: bool, why: &str| html! { <span><b class={if is_right { "is-good" } else { "is-bad" }}>{ word(is_right) }</b>{ " " }{ formatted(why) }</span> };
     if active.is_open() {
         let again = active.miss.as_ref().map(|miss| format!("{} Look again: you have one more try.", miss.why));
         return again.map(|again| reply(false, &again)).unwrap_or_default();
@@ -23,18 +23,18 @@ pub(crate) fn status(active: &ActiveQuestion, layout: Layout) -> Html {
     let is_strip = layout == Layout::Strip;
     let is_right = active.is_right();
     let content = match question.options.iter().find(|option| option.right) {
-        _ if !active.is_judged() => html! { if is_strip { <b>{ "Your answer: " }</b>{ filled(&chosen.text) } } },
+        _ if !active.is_judged() => html! { if is_strip { <b>{ "Your answer: " }</b>{ formatted(&chosen.text) } } },
         // A real cluster's timing can give a result that the lesson did not foresee.
         None => "None of the options happened on this cluster.".into(),
         Some(right) if is_strip => html! {
             <>
                 if !is_right { { reply(false, &chosen.why) } }
-                <span><b class="is-good">{ if is_right { "Correct: " } else { "The answer: " } }{ filled(right.text.trim_end_matches('.')) }{ ". " }</b>{ filled(&right.why) }</span>
+                <span><b class="is-good">{ if is_right { "Correct: " } else { "The answer: " } }{ formatted(right.text.trim_end_matches('.')) }{ ". " }</b>{ formatted(&right.why) }</span>
             </>
         },
         Some(_) => reply(is_right, &chosen.why),
     };
-    html! { <>if is_strip { <span class="qz-stem">{ filled(&question.stem) }</span> }{ content }</> }
+    html! { <>if is_strip { <span class="qz-stem">{ formatted(&question.stem) }</span> }{ content }</> }
 }
 
 fn word(is_right: bool) -> &'static str {
@@ -73,7 +73,7 @@ pub(super) fn heading(answer: &AnswerProps, next: NodeRef) -> Html {
     // The explanations can push the right option out of view.
     let names_answer = !is_framed && !active.is_right() && matches!(question.kind, Kind::One | Kind::Stage);
     let right = question.options.iter().find(|option| names_answer && option.right);
-    let right = right.map(|option| filled(&format!(" **The answer:** {}", option.text)));
+    let right = right.map(|option| formatted(&format!(" **The answer:** {}", option.text)));
     // The verdict takes the focus if no button follows it.
     let (stop, focus) = if nothing_done { (Some("-1"), next.clone()) } else { (None, NodeRef::default()) };
     let feedback = html! { <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }{ right }</p> };

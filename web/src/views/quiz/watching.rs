@@ -6,7 +6,7 @@ use yew::prelude::*;
 use crate::{
     base::{icon::Glyph, pace},
     state::lab::ActiveQuestion,
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 /// In a lesson's pane (`is_framed`), the question is left out to keep the events in view.
@@ -18,8 +18,8 @@ pub(super) fn watching(active: &ActiveQuestion, question: &Question, is_framed: 
     };
     html! {
         <form class="question is-watching" aria-label="Question">
-            if !is_framed { <p class="asked">{ filled(&question.stem) }</p> }
-            <p class="locked"><span>{ filled(&given) }</span><b><Glyph name="lock" />{ "Locked in" }</b></p>
+            if !is_framed { <p class="asked">{ formatted(&question.stem) }</p> }
+            <p class="locked"><span>{ formatted(&given) }</span><b><Glyph name="lock" />{ "Locked in" }</b></p>
             <progress aria-label="Simulation" max="100" value={watch.percent.to_string()}></progress>
             <ol class="happenings" aria-label="Events so far">{ for watch.changes.iter().map(change) }</ol>
         </form>

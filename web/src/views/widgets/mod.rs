@@ -6,6 +6,7 @@ pub(crate) mod geometry;
 pub(crate) mod group;
 pub(crate) mod health;
 pub(crate) mod log;
+pub(crate) mod markdown;
 pub(crate) mod meaning;
 pub(crate) mod menu;
 pub(crate) mod mirror;

@@ -1,4 +1,4 @@
-//! Renders a lesson's text as HTML.
+//! Renders the lab's own messages as HTML, and explains the glossary's terms. `markdown` renders a lesson's text.
 
 use lab_lessons::{
     Inline,
@@ -7,18 +7,8 @@ use lab_lessons::{
 };
 use yew::prelude::*;
 
-/// Renders a paragraph of lesson text as HTML, with links for glossary terms. Variables in `text` must already be
-/// substituted. `known` lists the terms that have been linked already, which are not linked again.
-pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
-    let pieces = inline(text).into_iter().map(|piece| match piece {
-        Inline::Plain(text) | Inline::Tie { text, .. } => linked(&text, known),
-        Inline::Code(text) => html! { <code>{ text }</code> },
-        Inline::Strong(text) => html! { <b>{ linked(&text, known) }</b> },
-    });
-    pieces.collect()
-}
-
-fn linked(text: &str, known: &mut Vec<&'static str>) -> Html {
+/// Renders plain text with a button for each glossary term that is not `known` yet.
+pub(crate) fn linked(text: &str, known: &mut Vec<&'static str>) -> Html {
     let mut pieces = glossary::find(text, known).into_iter().peekable();
     let mut html = Vec::new();
     while let Some(piece) = pieces.next() {
@@ -53,15 +43,16 @@ pub(crate) fn unbroken(button: Html, suffix: &str) -> Html {
     }
 }
 
-/// Renders lesson text, whose variables are already substituted, as HTML with bold and code spans but no glossary
-/// links.
+/// Renders a message with its bold and code spans, but no glossary links.
 pub fn filled(text: &str) -> Html {
-    inline(text)
-        .into_iter()
-        .map(|piece| match piece {
-            Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
-            Inline::Code(text) => html! { <code>{ text }</code> },
-            Inline::Strong(text) => html! { <b>{ text }</b> },
-        })
-        .collect()
+    styled(inline(text))
+}
+
+pub(super) fn styled(spans: Vec<Inline>) -> Html {
+    let span = |span| match span {
+        Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
+        Inline::Code(text) => html! { <code>{ text }</code> },
+        Inline::Strong(text) => html! { <b>{ text }</b> },
+    };
+    spans.into_iter().map(span).collect()
 }

@@ -18,7 +18,7 @@ use crate::{
     },
     views::{
         quiz::{self, Layout, QuestionForm},
-        widgets::text::filled,
+        widgets::markdown::formatted,
     },
 };
 
@@ -78,7 +78,7 @@ impl Primary {
             Self::Watch => html! { <><Glyph name="play" />{ "Watch this try" }</> },
             Self::Repair => html! { { "Repair the cluster" } },
             Self::Begin => html! { <><Glyph name="play" />{ "Choose another moment" }</> },
-            Self::Run(label) => html! { <><Glyph name="play" /><span>{ filled(label) }</span></> },
+            Self::Run(label) => html! { <><Glyph name="play" /><span>{ formatted(label) }</span></> },
             Self::Skip => html! { <><Glyph name="next" />{ "Skip to the result" }</> },
             Self::Wait => html! { { "Waiting for the cluster" } },
             Self::Next => html! { <>{ "Next" }<Glyph name="arrow" /></> },
@@ -162,7 +162,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         () if direction.play.is_some() => target(&lab, &captions, direction, view, is_hinted),
         () if let Some(active) = &view.prediction => prediction(active, &captions, view),
         () if matches!(primary, Primary::Run(_)) && view.control.is_none() => {
-            (Html::default(), filled(&view.variables.fill(captions.line("instruction").unwrap_or_default())))
+            (Html::default(), formatted(&view.variables.fill(captions.line("instruction").unwrap_or_default())))
         }
         () => (Html::default(), Html::default()),
     };
@@ -213,7 +213,7 @@ fn target(
     view: &DirectedView,
     is_hinted: bool,
 ) -> (Html, Html) {
-    let line = |label| filled(&view.variables.fill(captions.line(label).unwrap_or_default()));
+    let line = |label| formatted(&view.variables.fill(captions.line(label).unwrap_or_default()));
     let is_met = view.outcome.as_ref().is_some_and(|outcome| outcome.is_target_met);
     let content = html! { <p class={classes!("dr-target", is_met.then_some("is-met"))}><Glyph name={if is_met { "done" } else { "todo" }} /><span>{ line("target") }</span></p> };
     let solution: Vec<_> =
@@ -227,7 +227,7 @@ fn target(
             let reply = outcome.holding.first().map(|name| captions.first("reply", name)).unwrap_or_default();
             let (class, word) = if is_met { ("is-good", "Target met.") } else { ("is-bad", "Not yet.") };
             let values = result_values(reply, &outcome.variables);
-            html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
+            html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ formatted(&outcome.variables.fill_known_sentences(reply)) }</> }
         }
         None if has_moment(direction) && !less_motion() => {
             "While the try runs, press a button in the picture at the right moment.".into()

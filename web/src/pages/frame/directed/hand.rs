@@ -12,7 +12,7 @@ use crate::{
         lab::{DirectedView, Lab, StepPhase},
         settings::less_motion,
     },
-    views::{directed::Grip, widgets::text::filled},
+    views::{directed::Grip, widgets::markdown::formatted},
 };
 
 /// Returns the buttons and fields by the IDs of their rows, and the slider along a log.
@@ -93,5 +93,5 @@ fn with_moment(knobs: &[Knob], view: &DirectedView, now: Time) -> Option<Vec<Val
 }
 
 fn button(label: &str, is_due: bool, is_set: Option<bool>, onclick: Callback<MouseEvent>) -> Html {
-    html! { <button class={classes!("dr-press", (!is_due).then_some("is-reserved"))} aria-pressed={is_set.map(|it| it.to_string())} {onclick}><Glyph name="bolt" />{ filled(label) }</button> }
+    html! { <button class={classes!("dr-press", (!is_due).then_some("is-reserved"))} aria-pressed={is_set.map(|it| it.to_string())} {onclick}><Glyph name="bolt" />{ formatted(label) }</button> }
 }

@@ -11,7 +11,7 @@ use yew::prelude::*;
 use crate::{
     base::icon::Glyph,
     state::lab::{DirectedView, Lab, Try},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 /// A range with more values gets a slider instead of two buttons.
@@ -117,7 +117,7 @@ fn Control(props: &ControlProps) -> Html {
             let choice = |(choice, text): &(Value, String)| {
                 let onset = onset.clone();
                 let chosen = choice.clone();
-                html! { <label><input type="radio" name={label.clone()} checked={choice == value} onchange={move |_| onset.emit((chosen.clone(), true))} /><span>{ filled(text) }</span></label> }
+                html! { <label><input type="radio" name={label.clone()} checked={choice == value} onchange={move |_| onset.emit((chosen.clone(), true))} /><span>{ formatted(text) }</span></label> }
             };
             html! { <div class="dr-choices" role="radiogroup" aria-label={label.clone()}>{ for labels.iter().map(choice) }</div> }
         }
@@ -133,7 +133,7 @@ fn Control(props: &ControlProps) -> Html {
     };
     html! {
         <div class="dr-knob">
-            <span>{ filled(name) }if has_unit { <b>{ text }</b> }</span>
+            <span>{ formatted(name) }if has_unit { <b>{ text }</b> }</span>
             { input }
             if invalid.is_some() { <small role="alert">{ allowed() }</small> }
         </div>
@@ -150,7 +150,7 @@ pub(super) fn tries(captions: &Captions<'_>, step: &Step, view: &DirectedView) -
             .knobs
             .iter()
             .zip(&it.knobs)
-            .map(|(knob, value)| html! { <td>{ filled(&captions.knob(knob, value)) }</td> });
+            .map(|(knob, value)| html! { <td>{ formatted(&captions.knob(knob, value)) }</td> });
         let (tone, glyph, verdict) =
             if it.outcome.is_target_met { ("is-good", "done", ", target met") } else { ("is-bad", "fail", ", missed") };
         // Of several figures, some may be fine in a try that missed the target.
@@ -162,7 +162,7 @@ pub(super) fn tries(captions: &Captions<'_>, step: &Step, view: &DirectedView) -
     };
     html! {
         <table class="dr-tries" aria-label="Tries">
-            <thead><tr><th scope="col">{ "Try" }</th>{ for names.map(|name| html! { <th scope="col">{ filled(name) }</th> }) }</tr></thead>
+            <thead><tr><th scope="col">{ "Try" }</th>{ for names.map(|name| html! { <th scope="col">{ formatted(name) }</th> }) }</tr></thead>
             <tbody>{ for view.tries.iter().skip(view.tries.len().saturating_sub(Try::LISTED)).map(row) }</tbody>
         </table>
     }

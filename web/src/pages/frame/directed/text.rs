@@ -16,7 +16,7 @@ use super::{
 use crate::{
     base::hooks::use_window_width,
     state::{context::use_lab, lab::CourseView},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 #[derive(Properties, PartialEq)]
@@ -47,7 +47,7 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
     let outcome =
         view.outcome.as_ref().filter(|it| words.has(&after) && !view.is_borrowed && (!is_free || it.is_target_met));
 
-    let heading = filled(&view.variables.fill(words.heading(&captions.key)));
+    let heading = formatted(&view.variables.fill(words.heading(&captions.key)));
     let paragraphs = Prose::new(&view.variables, pointed.as_ref()).paragraphs(words.paragraphs(&captions.key));
     let variables = outcome.map_or(&view.variables, |outcome| &outcome.variables);
     let mut prose = Prose::new(variables, pointed.as_ref());
@@ -65,7 +65,7 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
             }
             <div class="dr-after" aria-live="polite">
                 if outcome.is_some() {
-                    <h2 data-values={result_values(&words.paragraphs(&after).concat(), variables)}>{ filled(&variables.fill(words.heading(&after))) }</h2>
+                    <h2 data-values={result_values(&words.paragraphs(&after).concat(), variables)}>{ formatted(&variables.fill(words.heading(&after))) }</h2>
                     { prose.paragraphs(words.paragraphs(&after)) }
                 }
             </div>
@@ -75,7 +75,7 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
             }
             { knobs::tries(&captions, step, view) }
             if let Some((label, text)) = aside {
-                <details class="dr-more dr-aside"><summary>{ filled(label) }</summary><p>{ prose.render(text) }</p></details>
+                <details class="dr-more dr-aside"><summary>{ formatted(label) }</summary><p>{ prose.render(text) }</p></details>
             }
         </>
     }

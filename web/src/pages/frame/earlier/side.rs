@@ -11,7 +11,7 @@ use yew::prelude::*;
 use crate::{
     base::icon::Glyph,
     state::{lab::CourseView, model},
-    views::widgets::text::filled,
+    views::widgets::markdown::formatted,
 };
 
 pub(crate) fn panel(lesson: &Lesson, course: &CourseView, view: &ClusterView, pointed: Option<&Part>) -> Html {
@@ -34,10 +34,10 @@ fn diagram(lesson: &Lesson, course: &CourseView, key: &str, lit: &dyn Fn(&Part) 
         Some(match fields[..] {
             [name, title, detail] if label == "box" => {
                 let part = Part { kind: "box".into(), name: Some(name.into()) };
-                html! { <li class={classes!("ls-box", lit(&part))} data-part={part.to_string()}><b>{ filled(title) }</b><small>{ filled(detail) }</small></li> }
+                html! { <li class={classes!("ls-box", lit(&part))} data-part={part.to_string()}><b>{ formatted(title) }</b><small>{ formatted(detail) }</small></li> }
             }
             _ => {
-                html! { <li class={classes!("ls-arrow", (label == "up").then_some("is-up"))}><Glyph name="arrow" /><span>{ filled(text) }</span></li> }
+                html! { <li class={classes!("ls-arrow", (label == "up").then_some("is-up"))}><Glyph name="arrow" /><span>{ formatted(text) }</span></li> }
             }
         })
     };

@@ -9,7 +9,7 @@ use lab_lessons::{
 };
 use yew::prelude::*;
 
-use crate::{base::icon::Glyph, state::context::use_lab, views::widgets::text::filled};
+use crate::{base::icon::Glyph, state::context::use_lab, views::widgets::markdown::formatted};
 
 /// The delay before the page simulates each of the two runs that a lesson's summary compares. Simulating blocks the
 /// page, so the delay lets the progress bar update first.
@@ -58,14 +58,14 @@ pub(crate) fn WhatIfTable(props: &WhatIfProps) -> Html {
     html! {
         <>
             <table class="ls-what-if">
-                <caption>{ filled(&props.variables.fill(words.heading("what-if"))) }</caption>
-                <thead><tr><td></td>{ for what_if.runs.iter().map(|run| html! { <th scope="col">{ filled(&label(&run.name)) }</th> }) }</tr></thead>
+                <caption>{ formatted(&props.variables.fill(words.heading("what-if"))) }</caption>
+                <thead><tr><td></td>{ for what_if.runs.iter().map(|run| html! { <th scope="col">{ formatted(&label(&run.name)) }</th> }) }</tr></thead>
                 <tbody>
                     { rows(what_if, &runs, label) }
                     <tr><td></td>{ watch(0) }{ watch(1) }</tr>
                 </tbody>
             </table>
-            { for words.paragraphs("what-if").iter().map(|text| html! { <p class="ls-footnote">{ filled(&props.variables.fill_known_sentences(text)) }</p> }) }
+            { for words.paragraphs("what-if").iter().map(|text| html! { <p class="ls-footnote">{ formatted(&props.variables.fill_known_sentences(text)) }</p> }) }
         </>
     }
 }
@@ -89,7 +89,7 @@ fn rows(what_if: &WhatIf, runs: &[Rc<Measured>; 2], label: impl Fn(&str) -> Stri
             let text = cells[run].text.clone().unwrap_or_else(|| "–".into());
             html! { <td class={is_better.then_some("is-better")}>if is_better { <Glyph name="check" /> }{ text }if is_better { <span class="hide">{ ", better" }</span> }</td> }
         };
-        html! { <tr><th scope="row">{ filled(&label(&figure.name)) }</th>{ cell(0) }{ cell(1) }</tr> }
+        html! { <tr><th scope="row">{ formatted(&label(&figure.name)) }</th>{ cell(0) }{ cell(1) }</tr> }
     });
     rows.collect()
 }

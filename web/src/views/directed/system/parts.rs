@@ -16,7 +16,7 @@ use crate::{
     views::{
         directed::{tile_class, tone_class},
         motion::system::{part_place, record_place},
-        widgets::text::filled,
+        widgets::markdown::formatted,
     },
 };
 
@@ -120,7 +120,7 @@ impl Drawing<'_> {
         let state = if state.is_empty() && table.size > most { format!("{} rows", table.size) } else { state.clone() };
         html! {
             <div class={classes!("sy-table", self.lit(&[kind], &[own]))} style={format!("--rows:{most}")} data-part={part.clone()}>
-                <p><Glyph name={if kind == "table" { "external" } else { "memory" }} /><b>{ filled(name) }</b><small>{ filled(&state) }</small></p>
+                <p><Glyph name={if kind == "table" { "external" } else { "memory" }} /><b>{ formatted(name) }</b><small>{ formatted(&state) }</small></p>
                 <ul>{ for table.rows.iter().skip(first).take(most).map(row) }</ul>
                 { self.spot(&table.name) }
             </div>
@@ -178,7 +178,7 @@ impl Drawing<'_> {
 fn title(party: &Party, pins: &[Pin]) -> Html {
     html! {
         <p class={classes!("sy-title", tone_class(party.tone))}>
-            <b>{ filled(&party.name) }</b><small>{ filled(&party.state) }</small>
+            <b>{ formatted(&party.name) }</b><small>{ formatted(&party.state) }</small>
             { for pins.iter().map(|pin| html! { <small class="sy-pin" data-part={pin.part}>{ &pin.text }</small> }) }
         </p>
     }
