@@ -4,7 +4,11 @@ use std::sync::{LazyLock, OnceLock};
 
 use lab_catalog::Catalog;
 
-use crate::{Entry, design::Listing};
+use crate::{
+    Entry,
+    course::{LearningPath, OWN},
+    design::Listing,
+};
 
 static CATALOG: OnceLock<Catalog> = OnceLock::new();
 
@@ -39,6 +43,13 @@ pub fn course_entries() -> &'static [Entry] {
 pub fn listings() -> &'static [Listing] {
     static ENTRIES: LazyLock<Vec<Listing>> = LazyLock::new(|| get().designs.iter().map(listing).collect());
     &ENTRIES
+}
+
+/// Returns the teacher's course as a learning path, if the catalog has one.
+pub(crate) fn own_path() -> Option<LearningPath> {
+    let course = get().own_course.as_ref()?;
+    let lessons = leak(&course.lessons);
+    Some(LearningPath { name: OWN, title: &course.title, summary: &course.summary, icon: "book", lessons })
 }
 
 fn entry(number: u32, lesson: &'static lab_catalog::Lesson) -> Entry {

@@ -16,20 +16,23 @@
 use std::{
     io,
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
+    sync::{LazyLock, Mutex, PoisonError},
 };
 
 use serde::Deserialize;
 
 use crate::{
+    Words, catalog,
     library::{self, Entry},
-    merged,
+    markdown, merged,
 };
 
 /// The name of the core path, which a new learner follows. All other lessons are optional.
 pub const CORE: &str = "core";
 /// The name of the path that must teach every key point of the most asked interview questions.
 pub const INTERVIEW: &str = "interview";
+/// The name of the path through a teacher's lessons, in a page of `lesson serve` or `lesson export`.
+pub const OWN: &str = "own";
 /// The directory beside `course.toml` that holds the lessons.
 const DIRECTORY: &str = "course";
 
@@ -155,9 +158,23 @@ pub fn is_core(name: &str) -> bool {
     path(CORE).is_some_and(|core| core.lessons.contains(&merged::lesson(name)))
 }
 
-/// Returns the learning paths (suggested sequences of lessons) that `course.toml` listed at build time.
+/// Returns the learning paths (suggested sequences of lessons) that `course.toml` listed at build time, after the path
+/// [`OWN`] if there is one.
 pub fn paths() -> &'static [LearningPath] {
-    library::PATHS
+    static PATHS: LazyLock<Vec<LearningPath>> =
+        LazyLock::new(|| catalog::own_path().into_iter().chain(library::PATHS.iter().copied()).collect());
+    &PATHS
+}
+
+/// Returns the title and the summary, as plain text, from the `en.md` of a teacher's course.
+pub fn introduction(text: &str) -> (String, String) {
+    let words = Words::read(text);
+    (markdown::plain(&words.title), markdown::plain(&words.summary))
+}
+
+/// Returns the names of the lessons in `text`, the content of a `course.toml`, in teaching order.
+pub fn listed_lessons(text: &str) -> Result<Vec<String>, String> {
+    Ok(read(text)?.into_iter().flat_map(|module| module.lessons).collect())
 }
 
 /// The course modules that [`open`] loaded from disk, if it was called. They replace the modules that are compiled into

@@ -24,7 +24,6 @@ fn main() {
     if base::storage::is_embedded() {
         yew::Renderer::<embedded::Embedded>::with_root(root).render();
     } else {
-        state::library::register_served();
         yew::Renderer::<app::App>::with_root(root).render();
     }
 }

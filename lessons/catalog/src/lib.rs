@@ -23,6 +23,18 @@ pub struct Catalog {
     pub interview_questions: Vec<InterviewQuestion>,
     /// In the order of their numbers.
     pub designs: Vec<Design>,
+    /// Set only in a page of `lesson serve` or `lesson export`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_course: Option<OwnCourse>,
+}
+
+/// A teacher's course. Its lessons are among those of the catalog.
+#[derive(Serialize, Deserialize)]
+pub struct OwnCourse {
+    pub title: String,
+    pub summary: String,
+    /// The lessons' names, in teaching order.
+    pub lessons: Vec<String>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -90,23 +102,29 @@ impl Catalog {
         let mut designs = Vec::from_iter(designs.iter().filter_map(|path| Design::read(path)));
         designs.sort_by_key(|design| design.number);
 
-        Self { lessons, interview_questions, designs }
+        Self { lessons, interview_questions, designs, own_course: None }
     }
 }
 
 impl Lesson {
     fn read(directory: &Path, name: &str, module: &str) -> Self {
-        let lesson = Value::Table(read(&directory.join("lesson.toml")));
-        let words = read_text(&directory.join("en.md")).unwrap_or_default();
-        let questions = Vec::from_iter(items(read(&directory.join("quiz.toml")).get("quiz")).map(Question::parse));
+        let [lesson, words, quiz] =
+            ["lesson.toml", "en.md", "quiz.toml"].map(|file| read_text(&directory.join(file)).unwrap_or_default());
+        Self::parse(name, module, [&lesson, &words, &quiz])
+    }
+
+    /// Describes a lesson from the contents of its `lesson.toml`, `en.md` and `quiz.toml`.
+    pub fn parse(name: &str, module: &str, [lesson, words, quiz]: [&str; 3]) -> Self {
+        let [lesson, quiz] = [lesson, quiz].map(|file| Value::Table(toml::from_str(file).unwrap_or_default()));
+        let questions = Vec::from_iter(items(quiz.get("quiz")).map(Question::parse));
         let is_incident = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
 
         // An incident's time goes into the diagnosis, which its text does not show.
         let stated = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
-        let minutes = if is_incident { stated.try_into() } else { duration::minutes(&lesson, &words).try_into() };
+        let minutes = if is_incident { stated.try_into() } else { duration::minutes(&lesson, words).try_into() };
 
         // An incident's keywords would reveal its cause.
-        let mut keywords = terms::identifiers(&words);
+        let mut keywords = terms::identifiers(words);
         keywords.extend(questions.iter().map(|question| question.concept.as_str()));
         keywords.retain(|keyword| !is_incident && !keyword.is_empty());
 
@@ -118,7 +136,7 @@ impl Lesson {
             is_incident,
             steps: owned(items(lesson.get("step")).map(|step| text(step, "name"))),
             terms: owned(strings(&lesson, "terms")),
-            introduces: owned(terms::strong_in_steps(&words)),
+            introduces: owned(terms::strong_in_steps(words)),
             problems: owned(strings(&lesson, "problems")),
             keywords: owned(keywords),
             questions,

@@ -1,7 +1,12 @@
-//! `kafka-lab lesson`: lists, creates, shows and validates lessons.
+//! `kafka-lab lesson`: lists, creates, shows, exports and validates lessons.
 
+mod draft;
+mod export;
+mod images;
 mod new;
+mod own_course;
 mod serve;
+mod site;
 
 use std::{
     env,
@@ -24,7 +29,7 @@ use lab_sim::goal::{Words, vocabulary};
 use serde::Serialize;
 
 use crate::{
-    base::failure::{Failure, Outcome},
+    base::failure::{Failure, Outcome, While},
     cluster::{http::Files, lesson::check::Report},
 };
 
@@ -48,8 +53,12 @@ pub(super) enum LessonCommand {
         #[arg(long, value_name = "LINK")]
         from: Option<String>,
     },
-    /// Show a lesson in the web page, and reload the page whenever its files change
+    /// Show a lesson or a directory of lessons in the web page, and reload the page whenever their files change
+    ///
+    /// After an edit with a mistake, learners keep the lesson's last good version.
     Serve(serve::ServeArgs),
+    /// Write a lesson or a directory of lessons as static files for any web server
+    Export(export::ExportArgs),
     /// Validate lessons by running their scripts and computing their questions on many seeds
     Check(CheckArgs),
     /// Print the vocabulary of the expression language for goals, values and questions
@@ -66,7 +75,7 @@ pub(super) enum LessonCommand {
 
 #[derive(Debug, Args)]
 pub(super) struct CheckArgs {
-    /// A lesson's name, as printed by `list`, or its directory [default: all lessons]
+    /// A lesson's name, as printed by `list`, its directory, or a directory of lessons [default: all lessons]
     name: Option<String>,
     /// Number of seeds to run
     #[arg(long, default_value_t = 20)]
@@ -93,6 +102,7 @@ pub(super) fn lesson(command: &LessonCommand, page: Files) -> Outcome {
         LessonCommand::List { json } => list(*json),
         LessonCommand::New { dir, from } => new::run(dir, from.as_deref()),
         LessonCommand::Serve(args) => serve::run(args, page),
+        LessonCommand::Export(args) => export::run(args, page),
         LessonCommand::Check(args) => run_check(args),
         LessonCommand::Coverage { json } => {
             coverage(*json);
@@ -293,10 +303,10 @@ fn missing_software(exercise: &Exercise) -> Option<(String, &'static str)> {
 
 /// Checks each lesson in `chosen` on real clusters, and fails if any lesson does not pass. The checks run in real time,
 /// so one lesson can take a minute or more.
-fn check_native(args: &CheckArgs, directory: Option<&Path>, chosen: &[Lesson]) -> Outcome {
+fn check_native(args: &CheckArgs, directories: &[PathBuf], chosen: &[Lesson]) -> Outcome {
     let mut reports = Vec::new();
     for lesson in chosen {
-        reports.extend(check_lesson_natively(args, directory, lesson)?);
+        reports.extend(check_lesson_natively(args, directory_of(directories, &lesson.name), lesson)?);
     }
     if let (Some(name), []) = (&args.name, &reports[..]) {
         if args.exercises {
@@ -328,6 +338,11 @@ fn find_directory(name: &str) -> Option<PathBuf> {
     candidates.into_iter().find(|directory| directory.join("lesson.toml").is_file())
 }
 
+/// Returns the one of `directories` from which the lesson `name` was read.
+fn directory_of<'a>(directories: &'a [PathBuf], name: &str) -> Option<&'a Path> {
+    directories.iter().map(PathBuf::as_path).find(|directory| draft::directory_name(directory) == name)
+}
+
 /// Whether `directory` holds the source files of a built-in lesson, rather than a copy or a user's own lesson.
 fn is_built_in_source(directory: &Path) -> bool {
     directory.canonicalize().is_ok_and(|path| path.parent().is_some_and(|parent| parent.ends_with(SOURCES)))
@@ -349,9 +364,9 @@ fn open(directory: &Path) -> io::Result<LessonFiles> {
     LessonFiles::open(directory)
 }
 
-/// Returns the files of the lessons that `lesson check` should validate: those in `directory`, or else those of the
+/// Returns the files of the lessons that `lesson check` should validate: those in `directories`, or else those of the
 /// built-in lesson `name`. Without a name, it returns all built-in lessons.
-fn chosen(name: Option<&str>, directory: Option<&Path>) -> Result<Vec<LessonFiles>, Failure> {
+fn chosen(name: Option<&str>, directories: &[PathBuf]) -> Result<Vec<LessonFiles>, Failure> {
     let Some(name) = name else {
         eprintln!("Checking the built-in lessons. To check edited files, name a lesson.");
         return Ok(FOLDERS.to_vec());
@@ -360,10 +375,13 @@ fn chosen(name: Option<&str>, directory: Option<&Path>) -> Result<Vec<LessonFile
         eprintln!("{name} is now part of the lesson {}.", merged::lesson(name));
     }
 
-    if let Some(directory) = directory {
-        eprintln!("Checking the files in {}.", directory.display());
-        let files = open(directory).map_err(|error| Failure::new(format!("cannot read {name}: {error}")))?;
-        return Ok(vec![files]);
+    if !directories.is_empty() {
+        let mut all = Vec::new();
+        for directory in directories {
+            eprintln!("Checking the files in {}.", directory.display());
+            all.push(open(directory).doing(|| format!("cannot read {}", directory.display()))?);
+        }
+        return Ok(all);
     }
     if let Some(files) = built_in_lesson(name) {
         eprintln!("Checking the built-in lesson {}. To check edited files, name their directory.", files.name);
@@ -411,9 +429,13 @@ fn check_each(
 }
 
 fn run_check(args: &CheckArgs) -> Outcome {
-    let directory = args.name.as_deref().and_then(find_directory);
-    let directory = directory.as_deref();
-    let chosen = chosen(args.name.as_deref(), directory)?;
+    let directories = match args.name.as_deref() {
+        Some(name) if own_course::is_course(Path::new(name)) => {
+            own_course::lesson_directories(Path::new(name)).map_err(Failure::new)?
+        }
+        name => Vec::from_iter(name.and_then(find_directory)),
+    };
+    let chosen = chosen(args.name.as_deref(), &directories)?;
 
     if args.native {
         let read = |folder| {
@@ -423,15 +445,17 @@ fn run_check(args: &CheckArgs) -> Outcome {
         };
         let mut lessons = chosen.iter().map(read).collect::<Outcome<Vec<Lesson>>>()?;
         lessons.sort_by_key(|lesson| lesson.number);
-        return check_native(args, directory, &lessons);
+        return check_native(args, &directories, &lessons);
     }
 
-    let is_built_in = directory.is_none_or(is_built_in_source);
+    let is_built_in = directories.iter().all(|directory| is_built_in_source(directory));
     let rules = if is_built_in { Rules::Course } else { Rules::Basic };
     let mut broken = 0;
     let mut reports = Vec::new();
     check_each(rules, &chosen, check::Effort { seeds: args.seeds, moments: args.moments }, |folder, mut report| {
+        let directory = directory_of(&directories, folder.name);
         if let Ok(lesson) = Lesson::read(folder) {
+            report.troubles.extend(directory.into_iter().flat_map(|directory| images::mistakes(directory, &lesson)));
             report.troubles.extend(read_exercise(directory, &lesson).err().unwrap_or_default());
             if is_built_in {
                 report.troubles.extend(directed::unchecked_claims(&lesson).iter().map(ToString::to_string));

@@ -8,7 +8,7 @@ use crate::{
 };
 
 #[tokio::test]
-async fn a_served_lesson_reloads_after_an_edit_and_recovers_from_a_mistake() {
+async fn a_served_lesson_reloads_after_an_edit_and_keeps_its_last_good_version() {
     let home = tempfile::tempdir().unwrap();
     let directory = home.path().join("my lesson");
     assert!(Command::new(binary()).args(["lesson", "new"]).arg(&directory).output().unwrap().status.success());
@@ -33,8 +33,10 @@ async fn a_served_lesson_reloads_after_an_edit_and_recovers_from_a_mistake() {
     edit("lesson.toml", "lane:A", "<b>:A");
     page.wait_across_reloads("my lesson/lesson.toml:20: \"<b>\" is not allowed here").await;
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
+    page.wait_across_reloads("Lag </script> is the").await;
 
     edit("lesson.toml", "<b>:A", "lane:A");
-    page.wait_across_reloads("Lag </script> is the").await;
+    edit("en.md", "Lag </script> is the", "Lag is *always* the");
+    page.wait_across_reloads("Lag is always the").await;
     page.close().await;
 }

@@ -224,3 +224,53 @@ fn a_new_lesson_accepts_names_and_minutes_and_explains_its_mistakes() {
         assert!(stdout(&output).contains(expected), "{to}: {output:?}");
     }
 }
+
+#[test]
+fn a_mistake_is_reported_at_its_own_line() {
+    for (file, from, to, expected) in [
+        ("en.md", "## takeaway", "## step.send: Again\n## takeaway", "en.md:14: the section step.send is repeated"),
+        ("en.md", "Lag is the", "More\n{typo} is the", "en.md:16: the value {typo}"),
+        ("en.md", "- button", "- buton", "en.md:7: \"buton: Send two orders\" has no known label"),
+        ("en.md", "(consumer:A)", "(consumer:B)", "en.md:5: the text links to consumer:B"),
+        ("en.md", "(consumer:A)", "(javascript:alert(1))", "en.md:5: a link cannot lead to"),
+        ("en.md", "Lag is the", "![A](a.png) is the", "en.md:15: the image \"a.png\" cannot be read"),
+        ("en.md", "Lag is the", "<!-- Lag is the", "en.md:15: the comment does not end"),
+        ("lesson.toml", "committed:billing", "committed:biling", "lesson.toml:21: the pin committed:biling names no"),
+    ] {
+        let home = with_new_lesson("course/mine");
+        edit(&home.path().join("course/mine").join(file), from, to);
+
+        let output = check_from(home.path(), "course");
+        assert!(!output.status.success() && stdout(&output).contains(expected), "{to}: {output:?}");
+    }
+}
+
+#[test]
+fn an_export_replaces_only_an_earlier_export_and_only_with_a_good_course() {
+    let home = with_new_lesson("mine");
+    let site = home.path().join("site");
+    let export = |out| lab(&["lesson", "export", "mine", "--out", out]).current_dir(home.path()).output().unwrap();
+    let lessons = || {
+        let mut files = crate::checkout::entries(&site);
+        files.retain(|path| path.file_name().unwrap().to_string_lossy().starts_with("course-mine-"));
+        files
+    };
+
+    let output = export("site");
+    if stderr(&output).contains("the page is not built") {
+        return skip::unavailable("the page");
+    }
+    assert!(output.status.success(), "{output:?}");
+    assert!(stderr(&export("mine")).contains("is not part of an earlier export"));
+    let first = lessons();
+    fs::write(site.join("CNAME"), "example.org").unwrap();
+
+    edit(&home.path().join("mine/en.md"), "{lag}", "{typo}");
+    assert!(stderr(&export("site")).contains("mine/en.md:10: "));
+    assert_eq!(lessons(), first);
+
+    edit(&home.path().join("mine/en.md"), "{typo}", "zero");
+    assert!(export("site").status.success());
+    assert!(lessons().len() == 1 && lessons() != first, "{:?}", lessons());
+    assert_eq!(fs::read_to_string(site.join("CNAME")).unwrap(), "example.org");
+}

@@ -1,6 +1,10 @@
-// The journeys that test how the page's files reach a browser: the first visit, a deploy, and offline use.
+// The journeys that test how the page's files reach a browser: the first visit, a deploy, offline use, and an export.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { waitFor } from './wait.js';
 
 /** @typedef {import('./main.js').Journey} Journey */
@@ -84,4 +88,39 @@ export async function deployWithoutServiceWorker(page, host) {
   await page.shows(TITLE, /Partitions, keys and ordering/);
   await page.follow('challenge=first-producer');
   await page.shows('.cm-content', /kafkajs/);
+}
+
+/** @type {Journey} */
+export async function exportedCourse(page, host, binary) {
+  const root = mkdtempSync(join(tmpdir(), 'course-'));
+  const lessons = ['9-first', '10-second'];
+  for (const name of lessons) {
+    execFileSync(binary, ['lesson', 'new', `team/${name}`], { cwd: root });
+    appendFileSync(join(root, 'team', name, 'en.md'), `\n- In ${name}\n- ![A dot](dot.svg)\n`);
+    writeFileSync(join(root, 'team', name, 'dot.svg'), '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>');
+  }
+  execFileSync(binary, ['lesson', 'export', 'team', '--out', 'site'], { cwd: root });
+  for (const name of readdirSync(join(root, 'site'))) {
+    for (const path of ['ours', 'theirs']) host.files.set(`${path}/${name}`, readFileSync(join(root, 'site', name)));
+  }
+  rmSync(root, { recursive: true });
+
+  await page.open(`${host.url}ours/`);
+  await page.press('Start', '.co-resume a');
+  for (const name of lessons) {
+    await page.press('Send two orders');
+    await page.shows('.dr-after', /caught up/);
+    await page.press('Next', '.ls-action > .is-primary');
+    await page.shows('.ls-takeaway li', new RegExp(name));
+    await page.until(`document.querySelector('.ls-takeaway img').naturalWidth === 7`);
+    await page.press('', '.ls-action > .is-primary');
+  }
+
+  for (const [path, done] of [['ours', 2], ['theirs', 0]]) {
+    await page.open(`${host.url}${path}/`);
+    await page.shows('.co-head', new RegExp(`team${done} of 2 lessons`));
+  }
+  await page.open(`${host.url}ours/embed.html#lesson=10-second&step=send`);
+  await page.press('Start');
+  await page.shows('.em-text', /A consumer follows the log/);
 }

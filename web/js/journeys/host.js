@@ -62,7 +62,7 @@ export class Host {
    * @param {import('node:http').ServerResponse} response
    */
   async #respond(request, response) {
-    const name = new URL(String(request.url), this.url).pathname.replace(PREFIX, '') || 'index.html';
+    const name = new URL(String(request.url), this.url).pathname.replace(/\/$/, '/index.html').replace(PREFIX, '');
     if (name.endsWith('.wasm')) {
       this.moduleDownloads++;
       await this.#moduleGate;

@@ -4,6 +4,9 @@ use std::cell::RefCell;
 
 use lab_common::sorted::SortedMap;
 
+/// The key of the theme and other preferences, which all pages of a host share. `index.html` reads it too.
+pub(crate) const SETTINGS_KEY: &str = "kafka-lab.settings";
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Storage {
     Local,
@@ -16,18 +19,32 @@ thread_local! {
 
 /// Whether the document is `embed.html`. It may stand in anyone's article, so it neither reads nor writes storage.
 pub(crate) fn is_embedded() -> bool {
+    document_has("data-embedded")
+}
+
+fn document_has(attribute: &str) -> bool {
     let root = web_sys::window().and_then(|window| window.document()?.document_element());
-    root.is_some_and(|root| root.has_attribute("data-embedded"))
+    root.is_some_and(|root| root.has_attribute(attribute))
+}
+
+/// Returns the browser's key for `key`. An exported course adds its directory, because another course or the lab on the
+/// same host may have lessons of the same names.
+fn scoped(key: &str) -> String {
+    if key == SETTINGS_KEY || !document_has("data-exported") {
+        return key.into();
+    }
+    let path = gloo::utils::window().location().pathname().unwrap_or_default();
+    format!("{} {key}", path.trim_end_matches(|letter| letter != '/'))
 }
 
 impl Storage {
     pub fn get(self, key: &str) -> Option<String> {
         let unsaved = UNSAVED.with_borrow(|unsaved| unsaved.get(&(self, key.into())).cloned());
-        unsaved.or_else(|| self.area()?.get_item(key).ok()?)
+        unsaved.or_else(|| self.area()?.get_item(&scoped(key)).ok()?)
     }
 
     pub fn set(self, key: &str, value: String) {
-        let is_saved = self.area().is_some_and(|area| area.set_item(key, &value).is_ok());
+        let is_saved = self.area().is_some_and(|area| area.set_item(&scoped(key), &value).is_ok());
         UNSAVED.with_borrow_mut(|unsaved| match is_saved {
             true => unsaved.remove(&(self, key.into())),
             false => unsaved.insert((self, key.into()), value),
@@ -37,7 +54,7 @@ impl Storage {
     pub fn remove(self, key: &str) {
         UNSAVED.with_borrow_mut(|unsaved| unsaved.remove(&(self, key.into())));
         if let Some(area) = self.area() {
-            let _ = area.remove_item(key);
+            let _ = area.remove_item(&scoped(key));
         }
     }
 

@@ -247,12 +247,3 @@ async fn fetch_text(address: &str) -> Option<String> {
     let answer: Response = answer.dyn_into().ok().filter(Response::ok)?;
     JsFuture::from(answer.text().ok()?).await.ok()?.as_string()
 }
-
-/// Registers the lesson that `kafka-lab lesson serve` has put into the page's HTML, if any.
-pub(crate) fn register_served() {
-    if let Some(name) = embedded::<String>("served-name")
-        && let Some(file) = embedded::<File>("served-lesson")
-    {
-        file.register(&name);
-    }
-}

@@ -4,12 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::{
     lenient::{Object, parse, salvage, to_json},
-    storage::Storage,
+    storage::{SETTINGS_KEY, Storage},
 };
-
-/// The local storage key under which the settings are saved. `index.html` also reads it, to apply the theme before the
-/// first paint.
-const KEY: &str = "kafka-lab.settings";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -59,7 +55,7 @@ impl Default for Settings {
 
 impl Settings {
     pub fn load() -> Self {
-        Storage::Local.get(KEY).and_then(|text| salvage(&text, |_| true)).unwrap_or_default()
+        Storage::Local.get(SETTINGS_KEY).and_then(|text| salvage(&text, |_| true)).unwrap_or_default()
     }
 
     /// Saves these settings to the browser's local storage. Only fields that differ from the saved settings are
@@ -69,9 +65,9 @@ impl Settings {
         let (before, mut changed) = (fields(&Self::load()), fields(self));
         changed.retain(|name, value| before.get(name) != Some(value));
         if !changed.is_empty() {
-            let mut stored: Object = Storage::Local.get(KEY).and_then(|text| parse(&text)).unwrap_or_default();
+            let mut stored: Object = Storage::Local.get(SETTINGS_KEY).and_then(|text| parse(&text)).unwrap_or_default();
             stored.append(&mut changed);
-            Storage::Local.set(KEY, to_json(&stored));
+            Storage::Local.set(SETTINGS_KEY, to_json(&stored));
         }
     }
 

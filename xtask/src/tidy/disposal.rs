@@ -14,10 +14,11 @@ const DISK_METHODS: [&str; 5] = ["remove", "truncate", "replace", "replace_with"
 const FS_FUNCTIONS: [&str; 3] = ["remove_dir_all", "remove_file", "set_len"];
 
 /// The files of `native/src` that may call those functions, and what they remove.
-const FS_CALLERS: [(&str, &str); 17] = [
+const FS_CALLERS: [(&str, &str); 18] = [
     ("base/disk.rs", "what `Disk` is asked to"),
     ("base/disk/removals.rs", "what `Disk` is asked to, also by an earlier process"),
     ("base/remote/directory.rs", "the objects that a broker deletes"),
+    ("cli/lesson/export.rs", "the files that an earlier export has listed"),
     ("cli/up.rs", "the control socket"),
     ("cli/verdict/file.rs", "an earlier report"),
     ("cluster/lesson/check.rs", "its own temporary cluster"),

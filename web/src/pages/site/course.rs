@@ -5,7 +5,7 @@ mod thumbnail;
 
 use lab_lessons::{
     Entry,
-    course::{self, CORE, LearningPath, PathChallenge, paths},
+    course::{self, CORE, LearningPath, OWN, PathChallenge, paths},
     course_entries,
 };
 use web_sys::Element;
@@ -29,7 +29,7 @@ const INDEX: &str = "all";
 #[derive(Properties, PartialEq)]
 pub(super) struct CourseProps {
     /// The name of the learning path (a selection of lessons for one goal) to show, or [`INDEX`]. If it is empty,
-    /// the page shows the core path.
+    /// the page shows the teacher's course, or else the core path.
     pub path: String,
 }
 
@@ -40,7 +40,8 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
     let redraw = use_force_update();
     let opened = use_state_eq(|| None::<usize>);
     let named = course::path(&props.path);
-    let shown = named.or(course::path(CORE)).filter(|_| props.path != INDEX);
+    let own = course::path(OWN);
+    let shown = named.or(own).or(course::path(CORE)).filter(|_| props.path != INDEX);
     // Unless the address names a path, the page continues the one that the learner follows.
     let followed = named.or(memory.learning_path());
     let next = path::next(&memory, followed);
@@ -83,7 +84,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
             if !is_next_in_chapter {
                 <div class="co-following">
                     { resume_card(next, followed, &memory) }
-                    if named.is_none() { { follow_button(followed, &follow) } }
+                    if named.or(own).is_none() { { follow_button(followed, &follow) } }
                 </div>
             }
             if let Some(lesson) = followed.and_then(|path| path::unfinished_outside(&memory, path)) {

@@ -100,7 +100,7 @@ impl Answer {
         self.quiz.starts_with('Q') && self.quiz == self.concept
     }
 
-    /// Returns the lesson of the course that teaches the answer. A teacher's own lesson is not in the course.
+    /// Returns the lesson of the course that teaches the answer. A teacher's lesson is known only in its own page.
     pub(crate) fn teaching_lesson(&self) -> Option<&'static Entry> {
         entry(if self.lesson == cluster_quiz::NAME { &self.taught_in } else { &self.lesson })
     }

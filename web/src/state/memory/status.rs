@@ -2,7 +2,7 @@
 
 use lab_lessons::{
     Entry, Lesson,
-    course::{self, CORE, LearningPath},
+    course::{self, CORE, LearningPath, OWN},
     course_entries,
     interview::test_questions,
     merged,
@@ -75,12 +75,16 @@ impl Memory {
 
     /// Stores the learning path that the learner follows. `None` is the whole course.
     pub(crate) fn follow(path: Option<&str>) {
-        Self { path: Some(path.unwrap_or(WHOLE_COURSE).into()), ..Self::load() }.store();
+        // A teacher's page has no choice to store, and must keep the one that was made in the lab at its address.
+        if course::path(OWN).is_none() {
+            Self { path: Some(path.unwrap_or(WHOLE_COURSE).into()), ..Self::load() }.store();
+        }
     }
 
-    /// Returns the path that the learner follows, or `None` for the whole course.
+    /// Returns the path that the learner follows, or `None` for the whole course. In a teacher's page, it is
+    /// always the teacher's course.
     pub(crate) fn learning_path(&self) -> Option<&'static LearningPath> {
-        course::path(self.path.as_deref().or(self.defaults_to_core().then_some(CORE))?)
+        course::path(OWN).or_else(|| course::path(self.path.as_deref().or(self.defaults_to_core().then_some(CORE))?))
     }
 
     /// Whether the learner follows the core path unless they choose otherwise. A learner who began the course before
