@@ -41,7 +41,7 @@ impl Picture {
     pub fn of(
         view: &ClusterView,
         actions: &[Performed],
-        story: &[narrative::Step],
+        history: &[narrative::Step],
         facts: &[Fact],
         subject: Option<&Subject>,
         focus: &TopicPartition,
@@ -69,7 +69,7 @@ impl Picture {
                 _ => written_partition(actions, facts),
             };
             let has_controllers = has_servers
-                || story.iter().any(|line| line.part.starts_with("controller:") || line.part.starts_with("broker:"));
+                || history.iter().any(|line| line.part.starts_with("controller:") || line.part.starts_with("broker:"));
             let control = match subject {
                 Some(Subject::Quorum) => Some("election"),
                 _ => has_controllers.then_some("controllers"),
@@ -137,9 +137,9 @@ impl Picture {
         self.rows.insert(0, format!("nodes:{}", items.join(",")));
     }
 
-    /// Adds a callout for the first and the last lines of `story` whose parts are drawn.
-    pub fn add_callouts(&mut self, world: &World, story: &[narrative::Step], facts: &[Fact]) {
-        self.callouts = story.iter().filter_map(|line| self.callout(world, line, facts)).collect();
+    /// Adds a callout for the first and the last lines of `history` whose parts are drawn.
+    pub fn add_callouts(&mut self, world: &World, history: &[narrative::Step], facts: &[Fact]) {
+        self.callouts = history.iter().filter_map(|line| self.callout(world, line, facts)).collect();
         while self.callouts.len() > MAX_CALLOUTS {
             self.callouts.remove(1);
         }

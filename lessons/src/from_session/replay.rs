@@ -51,7 +51,7 @@ pub(super) struct Step {
     pub health_before: Health,
     pub health_after: Health,
     /// The lines of the engine's narratives that belong to this step, in order of time.
-    pub story: Vec<narrative::Step>,
+    pub history: Vec<narrative::Step>,
     /// The numbers of records that were acknowledged to producers, and delivered to consumers.
     pub acknowledged: i64,
     pub delivered: usize,
@@ -179,17 +179,17 @@ impl Run {
 
         let view = self.world.view();
         let Diagnosis { health, narratives, .. } = self.diagnose(&view, &focus);
-        let story = self.untold(&narratives, first);
+        let history = self.untold(&narratives, first);
         let (evidence, _) = self.observed.take().expect("the step has begun");
         let facts = |name: &'static str| evidence.facts().iter().filter(move |fact| fact.name == name);
 
         let perform =
             |(at, action): (Time, &Action)| Performed { at, action: action.clone(), line: write_action(action, &view) };
         let actions = Vec::from_iter(accepted.into_iter().map(perform));
-        let latest = narratives.iter().rfind(|it| it.steps.iter().any(|step| story.contains(step)));
+        let latest = narratives.iter().rfind(|it| it.steps.iter().any(|step| history.contains(step)));
         let subject = latest.and_then(|narrative| narrative.subject.as_ref());
-        let mut picture = Picture::of(&view, &actions, &story, evidence.facts(), subject, &focus);
-        picture.add_callouts(&self.world, &story, evidence.facts());
+        let mut picture = Picture::of(&view, &actions, &history, evidence.facts(), subject, &focus);
+        picture.add_callouts(&self.world, &history, evidence.facts());
 
         Ok(Step {
             begins: first,
@@ -197,7 +197,7 @@ impl Run {
             actions,
             health_before,
             health_after: health,
-            story,
+            history,
             acknowledged: facts("ProduceAck").filter_map(|fact| fact.field("records").as_int()).sum(),
             delivered: facts("Delivered").count(),
             picture,
@@ -254,14 +254,14 @@ impl Run {
 
     /// Returns the lines of `narratives` from `since` on that no earlier step has.
     fn untold(&mut self, narratives: &[Narrative], since: Time) -> Vec<narrative::Step> {
-        let mut story = Vec::new();
+        let mut history = Vec::new();
         for line in narratives.iter().flat_map(|narrative| &narrative.steps) {
             if line.at >= since && !self.told.contains(line) {
-                story.insert(story.partition_point(|it: &narrative::Step| it.at <= line.at), line.clone());
+                history.insert(history.partition_point(|it: &narrative::Step| it.at <= line.at), line.clone());
                 self.told.push(line.clone());
             }
         }
-        story
+        history
     }
 }
 

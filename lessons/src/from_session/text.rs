@@ -18,7 +18,7 @@ const MAX_ACTION_CHARS: usize = 100;
 
 pub(super) fn write(replay: &Replay) -> String {
     let steps = &replay.steps;
-    let is_fault = |step: &&Step| !step.story.is_empty();
+    let is_fault = |step: &&Step| !step.history.is_empty();
     let mut file = format!("# {}\n", title(steps.iter().find(is_fault).unwrap_or(&steps[0])));
     file += &format!("Watch what the cluster does, in {}.\n", count(steps.len(), "step"));
 
@@ -107,11 +107,11 @@ fn instruction(step: &Step) -> String {
 }
 
 fn outcome(step: &Step) -> String {
-    // The last lines of a long story say how it ended.
-    let left_out = step.story.len().saturating_sub(MAX_LINES);
-    let first = step.story.iter().take(MAX_LINES / 2);
-    let lines = first.chain(step.story.iter().skip(MAX_LINES / 2 + left_out));
-    if !step.story.is_empty() {
+    // The last lines of a long history say how it ended.
+    let left_out = step.history.len().saturating_sub(MAX_LINES);
+    let first = step.history.iter().take(MAX_LINES / 2);
+    let lines = first.chain(step.history.iter().skip(MAX_LINES / 2 + left_out));
+    if !step.history.is_empty() {
         return Vec::from_iter(lines.map(|line| prose(&line.text))).join(" ");
     }
 

@@ -15,15 +15,15 @@ pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
 /// Returns the node that `word` stands for: an ID, or a name in `view`. Without a view, names stand for the IDs that
 /// scenarios give them. The error continues the words "the action".
 pub fn node_named(word: &str, view: Option<&ClusterView>) -> Result<NodeId, String> {
-    let wanted = if word == "registry" { "schema-registry" } else { word };
+    let expected = if word == "registry" { "schema-registry" } else { word };
     let Some(view) = view else {
-        let external = || ExternalKind::ALL.into_iter().find(|kind| external_name(*kind) == wanted);
+        let external = || ExternalKind::ALL.into_iter().find(|kind| external_name(*kind) == expected);
         let node = parse_node(word).or_else(|| external().map(ExternalKind::id));
         return node.ok_or_else(|| format!("has {word:?} where a node belongs, such as 1, A or P1"));
     };
 
     let names = client_names(view);
-    let named = || names.iter().find(|(_, name)| name == wanted).map(|(id, _)| *id);
+    let named = || names.iter().find(|(_, name)| name == expected).map(|(id, _)| *id);
     word.parse().ok().map(NodeId).or_else(named).ok_or_else(|| {
         let names = Vec::from_iter(names.iter().map(|(_, name)| name.as_str())).join(", ");
         let names = if names.is_empty() { names } else { format!("; names are {names}") };
