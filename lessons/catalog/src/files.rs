@@ -40,7 +40,7 @@ pub fn read_text(path: &Path) -> io::Result<String> {
 }
 
 /// Reads `lesson.toml`, `en.md` and `quiz.toml` of a lesson in several parts. Each text is that of the file in
-/// `directory`, followed by those in its subdirectories, in order of their names.
+/// `directory`, followed by those in its subdirectories, in order of their names. Only the first `en.md` keeps its title.
 pub fn read_parts(directory: &Path) -> io::Result<[String; 3]> {
     let mut parts = vec![directory.to_owned()];
     for entry in fs::read_dir(directory)? {
@@ -51,11 +51,14 @@ pub fn read_parts(directory: &Path) -> io::Result<[String; 3]> {
     }
     parts.sort();
 
-    let read = |file: &str| -> io::Result<String> {
-        let paths = parts.iter().map(|part| part.join(file)).filter(|path| path.is_file());
-        Ok(paths.map(|path| read_text(&path)).collect::<io::Result<Vec<_>>>()?.join("\n"))
+    let read = |file: &str| -> io::Result<Vec<String>> {
+        parts.iter().map(|part| part.join(file)).filter(|path| path.is_file()).map(|path| read_text(&path)).collect()
     };
-    Ok([read("lesson.toml")?, read("en.md")?, read("quiz.toml")?])
+    let mut words = read("en.md")?;
+    for text in words.iter_mut().skip(1).filter(|text| text.starts_with("# ")) {
+        text.drain(..text.find('\n').unwrap_or(text.len()));
+    }
+    Ok([read("lesson.toml")?, words, read("quiz.toml")?].map(|texts| texts.join("\n")))
 }
 
 pub fn read(path: &Path) -> Table {
