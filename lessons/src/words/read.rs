@@ -110,10 +110,10 @@ impl File<'_> {
                 Event::Start(Tag::CodeBlock(_)) => is_in_code = true,
                 Event::End(TagEnd::CodeBlock) => is_in_code = false,
                 Event::Text(_) if is_in_code => self.edits.push((range.clone(), escape_placeholders(source))),
-                Event::Text(_) if self.text[range.start..].starts_with("<!--") => {
-                    if !self.text[..range.start].ends_with('\\') {
-                        self.report_open_comment(range.start);
-                    }
+                Event::Text(_)
+                    if self.text[range.start..].starts_with("<!--") && !self.text[..range.start].ends_with('\\') =>
+                {
+                    self.report_open_comment(range.start);
                 }
                 Event::Start(Tag::Link { link_type, dest_url, .. }) => {
                     self.check_link(range.start, dest_url);
