@@ -142,10 +142,11 @@ fn topics_come_and_go_together_and_never_silently() {
 #[test]
 fn each_of_kafkas_tools_is_a_subcommand() {
     for (name, _) in lab_core::tool::catalog() {
-        let expected = lab::run(&["tool", name, "--help"]);
-        assert!(expected.status.success());
-        for words in [[name, "--help"], [&format!("{name}.sh"), "--help"], ["help", name]] {
-            assert_eq!(lab::run(&words), expected, "{words:?}");
+        for script in [name, &format!("{name}.sh")] {
+            let expected = lab::run(&["tool", script, "--help"]);
+            assert!(expected.status.success());
+            assert_eq!(lab::run(&[script, "--help"]), expected, "{script}");
+            assert_eq!(lab::run(&["help", script]), expected, "{script}");
         }
     }
 
