@@ -25,12 +25,14 @@ const REEXPORTED: [&str; 9] = [
     "lab_sim",
 ];
 
-/// The modules that are public only for the page, as (crate, module). Like the inner crates, they may change.
-const INTERNAL: [(&str, &str); 6] = [
+/// The modules that are public only for the page and the binary, as (crate, module). Like the inner crates, they may change.
+const INTERNAL: [(&str, &str); 8] = [
     ("lab_lessons", "citation"),
     ("lab_lessons", "cluster_quiz"),
     ("lab_lessons", "directed"),
     ("lab_lessons", "error_pages"),
+    ("lab_lessons", "from_session"),
+    ("lab_lessons", "markdown"),
     ("lab_lessons", "pasted"),
     ("lab_lessons", "worked_designs"),
 ];
