@@ -8,7 +8,7 @@ use crate::{
     directed::{self, Take},
 };
 
-/// What the runs of a lesson have shown. A pin may be empty in some of them, as before its consumer has started.
+/// The pins seen in all runs of a lesson. A pin may be empty in some runs, as before its consumer has started.
 #[derive(Default)]
 pub(super) struct Pins {
     /// The place of each pin in `lesson.toml`, and the pin with its values filled in.

@@ -47,7 +47,7 @@ pub(super) struct Scan {
     reads: Reads,
 }
 
-/// What a scan does if its next bytes are not in the page cache.
+/// The behaviour of a scan whose next bytes are not in the page cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reads {
     Blocking,

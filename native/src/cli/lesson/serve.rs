@@ -29,7 +29,7 @@ const VERSION: &str = "version.json";
 const MISTAKES: &str = "mistakes.txt";
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// What is served. It is static because [`Files`] is a plain function.
+/// The served content. It is static because [`Files`] is a plain function.
 static CURRENT: Mutex<Option<Published>> = Mutex::new(None);
 
 #[derive(Debug, Args)]

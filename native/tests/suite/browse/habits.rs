@@ -1,4 +1,4 @@
-//! What the users of kcat, rpk and Kafka's scripts type has their meaning, or is rejected.
+//! Tests that the arguments of kcat, rpk and Kafka's scripts keep their meaning, or are rejected.
 
 use serde_json::json;
 

@@ -38,7 +38,7 @@ const DESCRIBE_VERSION: i16 = 5;
 /// A record's partition and offset.
 pub(super) type Place = (i32, i64);
 
-/// What the ledger knows about a record.
+/// A record's status in the ledger.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Standing {
     Marked(Mark),

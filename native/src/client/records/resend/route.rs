@@ -122,7 +122,7 @@ impl Routed {
     }
 }
 
-/// What a dead letter stands for.
+/// The original record of a dead letter.
 struct Followed {
     record: NewRecord,
     original_producer_id: Option<i64>,
