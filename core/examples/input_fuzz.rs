@@ -1,4 +1,4 @@
-//! The input fuzzer behind `cargo xtask input-fuzz KIND`: runs millions of the inputs that `core/tests/input_fuzz` only
+//! The input fuzzer behind `cargo xtask input-fuzz KIND`: runs millions of the inputs that `core/tests/wire/input_fuzz` only
 //! samples. Arguments: KIND INPUTS SEED.
 //!
 //! It stops on a panic, an input that takes more than ten seconds, or memory use over the limit, and prints the seed.
@@ -15,8 +15,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-#[path = "../tests/input_fuzz/kinds/mod.rs"]
+#[path = "../tests/wire/input_fuzz/kinds/mod.rs"]
 mod kinds;
+#[path = "../tests/wire/memory.rs"]
+mod memory;
+#[allow(unused_imports)]
+#[path = "../tests/wire/messages.rs"]
+mod messages;
+#[path = "../tests/wire/mutate.rs"]
+mod mutate;
 
 fn main() -> ExitCode {
     let args: Vec<String> = std::env::args().skip(1).collect();

@@ -21,7 +21,7 @@
 //! itself.
 //!
 //! `kafka-lab lesson coverage` counts the key points. A question is **missing** if any of its points has no evidence,
-//! **simulated** if more than half of them are simulated, and otherwise **text only**. `tests/answers.rs` fails if a
+//! **simulated** if more than half of them are simulated, and otherwise **text only**. `tests/lessons/answers.rs` fails if a
 //! link or evidence names a step or question that does not exist. Whether that step really teaches the point is the
 //! author's judgement.
 

@@ -6,7 +6,7 @@
 //! one needs a build.
 //!
 //! A path may have `[[path.chapter]]` tables. Each has a `title`, a one-line `question`, its `first` lesson, and a
-//! `picture` from `web/src/pages/site/course/thumbnail.rs`. `tests/course.rs` checks these paths:
+//! `picture` from `web/src/pages/site/course/thumbnail.rs`. `tests/lessons/course.rs` checks these paths:
 //!
 //! - `core`: 20 lessons and four challenges in six chapters. It is the default, and every other lesson is optional.
 //! - `hour`: 45 to 65 minutes.

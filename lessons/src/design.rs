@@ -29,7 +29,7 @@
 //! some designs in a cause. Expressions can use the variable `scenario`, which is the design's scenario text. `holds`
 //! and `when` can also use the measured `value`.
 //!
-//! `tests/designs.rs` checks that the reference design meets every requirement on two seeds. It then runs each design
+//! `tests/lessons/designs.rs` checks that the reference design meets every requirement on two seeds. It then runs each design
 //! that differs from the reference in one choice. Among those runs, every choice must break a requirement, every
 //! requirement must fail, and every failure must have a cause.
 

@@ -1,7 +1,7 @@
 //! Merged lessons: the current names of lessons, steps and questions of earlier releases.
 //!
 //! `lessons/merged.toml` has a table for each lesson that another absorbed, and for each that lost steps or questions.
-//! The tables are compiled in, so a lookup needs no lesson to be loaded, and `tests/course.rs` checks their names.
+//! The tables are compiled in, so a lookup needs no lesson to be loaded, and `tests/lessons/course.rs` checks their names.
 //!
 //! To merge two lessons, add a table under the absorbed one's name, remove that lesson from `course.toml`, and delete
 //! its directory. Links, search and stored progress then lead to the merged lesson. A table has these keys:

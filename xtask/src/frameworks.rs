@@ -1,7 +1,7 @@
 //! `cargo xtask frameworks [NAME]... [--rewrite]`: runs the cases in `core/testdata/frameworks` on the Java frameworks
 //! that the simulator models, and checks or replaces their recorded output.
 //!
-//! The cases of `NAME.txt` are run by `xtask/frameworks/NameCases.java`. The test `core/tests/frameworks` compares the
+//! The cases of `NAME.txt` are run by `xtask/frameworks/NameCases.java`. The test `core/tests/engine/frameworks` compares the
 //! simulator with the same output.
 //!
 //! - `streams.txt`: `TopologyTestDriver`, or `KafkaStreams` and a broker if there are several partitions. Compares:
@@ -14,7 +14,7 @@
 //!
 //! The Connect cases use two small connectors in `xtask/frameworks`. The CDC snapshot is not compared, because Kafka
 //! has no CDC connector. To compare another framework, add `NAME.txt`, the program `xtask/frameworks/NameCases.java`,
-//! and a module in `core/tests/frameworks`.
+//! and a module in `core/tests/engine/frameworks`.
 
 use std::path::{Path, PathBuf};
 

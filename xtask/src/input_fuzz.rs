@@ -1,5 +1,5 @@
 //! `cargo xtask input-fuzz KIND`: the input fuzzer. It runs millions of malformed inputs and does not need Apache Kafka.
-//! See `core/tests/input_fuzz`.
+//! See `core/tests/wire/input_fuzz`.
 
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};

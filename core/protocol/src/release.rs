@@ -21,8 +21,8 @@
 //!    what a node sends or writes, keep the old rule for the previous release, so that its recordings still replay.
 //!    Gate new metadata records on their feature level, so that an existing cluster keeps its levels until it is
 //!    upgraded.
-//! 5. Record `core/testdata/answers` and `core/testdata/tools` again, as `core/tests/answers.rs` and
-//!    `core/tests/tools.rs` describe. Each file needs a newly formatted cluster. Read the diff, correct the scripts
+//! 5. Record `core/testdata/answers` and `core/testdata/tools` again, as `core/tests/engine/answers/mod.rs` and
+//!    `core/tests/engine/tools/mod.rs` describe. Each file needs a newly formatted cluster. Read the diff, correct the scripts
 //!    that name a feature level, and change the engine until the tests pass.
 //! 6. Run `cargo xtask compare`, also with `--groups`, `--acls`, `--storage` and `--operations`. The generator sends
 //!    new APIs by itself, but needs meaningful values for them, as in `xtask/src/compare/streams.rs`. Remove the known

@@ -3,6 +3,7 @@
 mod captured;
 use lab_testkit::files;
 mod hostile;
+mod input_fuzz;
 mod memory;
 mod messages;
 mod mutate;

@@ -36,9 +36,9 @@
 //! The chain of `Killed` restarts a real node that an earlier question had the learner kill.
 //!
 //! The three files of each subdirectory are appended to those of `cluster-quiz/`. Its `[[part]]` can add `facts`.
-//! `tests/diagnosed_quiz.rs` checks these chains on a table of faults.
+//! `tests/lessons/diagnosed_quiz` checks these chains on a table of faults.
 //!
-//! `cargo test -p lab-lessons --test cluster_quiz` checks the bank. `QUIZ_STATES` and `QUIZ_INTERVIEWS` set the numbers
+//! `cargo test -p lab-lessons --test lessons cluster_quiz` checks the bank. `QUIZ_STATES` and `QUIZ_INTERVIEWS` set the numbers
 //! of clusters and interviews.
 
 use lab_common::sorted::{SortedMap, SortedSet};

@@ -1,4 +1,4 @@
-//! Dynamic settings that need real sockets and files. `core/tests/dynamic_config.rs` has the others.
+//! Dynamic settings that need real sockets and files. `core/tests/engine/dynamic_config.rs` has the others.
 
 use std::{
     io::{ErrorKind, Read, Write},

@@ -15,7 +15,7 @@
 //! 2. Put operations that return data in `core/client/src/tool/admin`, as functions over a `Transport`. Native commands
 //!    such as `kafka-lab groups` call the same functions, so a tool keeps only its flags and output.
 //! 3. Add the `Spec` to `TOOLS` in this file, and any subcommands to `SUBCOMMANDS`.
-//! 4. Record the output of Kafka's own tool in `core/testdata/tools`, as `core/tests/tools.rs` describes.
+//! 4. Record the output of Kafka's own tool in `core/testdata/tools`, as `core/tests/engine/tools/mod.rs` describes.
 //!
 //! A tool gets its files from `core/client/src/tool/host.rs`, and writes to `core/client/src/tool/streams.rs`. The code
 //! in `native/src/cli/tool.rs` connects both to a process, so the same tool runs in a shell and in the page's console.

@@ -14,7 +14,7 @@
 //! 3. List the struct in `COMPONENTS`, whose comment explains the order. Do not reorder the existing entries, because
 //!    that changes the order of outputs and so the hash of every session.
 //! 4. `tick`, `poll`, `poll_transmit` and `deadline` run for every input, so they must not scan the component's state.
-//!    Keep its timers in order, list what has changed, and add a test to `core/tests/many/components.rs`.
+//!    Keep its timers in order, list what has changed, and add a test to `core/tests/engine/many/components.rs`.
 
 use lab_common::id::ConnId;
 use lab_runtime::machine::{Ctx, Input, Time};

@@ -1,5 +1,5 @@
 //! Every kind of damage to every file and directory of a stopped cluster of real processes. It is the search of
-//! `core/tests/survival.rs`, and also covers the files of `up`. `DAMAGE=TEXT` selects the paths that contain `TEXT`.
+//! `core/tests/engine/survival.rs`, and also covers the files of `up`. `DAMAGE=TEXT` selects the paths that contain `TEXT`.
 
 use std::{
     collections::BTreeSet,

@@ -1,0 +1,9 @@
+//! The diagnosis of simulated clusters.
+
+mod run;
+
+mod applications;
+mod clients;
+mod harms;
+mod moves;
+mod servers;

@@ -1,0 +1,12 @@
+//! The narratives of faults: scripted cases, and a property over seeded random faults.
+
+mod run;
+
+mod history;
+
+mod cases;
+mod endings;
+mod silent_clients;
+
+mod oracle;
+mod random;
