@@ -26,6 +26,7 @@ mod resend;
 mod routes;
 mod scenarios;
 mod source;
+mod types;
 mod views;
 
 use std::{env, fs, path::Path};
