@@ -2,28 +2,7 @@
 //!
 //! Native programs have the file compiled in. The page downloads it when it is needed and passes it to [`load`].
 //!
-//! `asked.md` holds the open interview questions. Each is a section `## Q001: Question` with a model answer of three to
-//! five sentences, in which the terms that interviewers listen for are bold, followed by these lines:
-//!
-//! - `- level:`, `- kind:`: `B`, `I` or `A`; `explain`, `compare` or `design`.
-//! - `- module:`, `- weight:`: A module of `course.toml`; 1 (specialised) to 3 (asked in most interviews).
-//! - `- point: Text | EVIDENCE`: One line for each of three to five key points. Omit the evidence if no lesson teaches
-//!   the point.
-//! - `- follow-up: Question | Answer`: The interviewer's next question.
-//! - `- wrong: Claim | Correction`: A common wrong answer.
-//! - `- see: LESSON/STEP | Caption`: The most relevant step. An interview plays it beside the follow-up, and then
-//!   offers a computed question of that lesson that `covers` or `touches` this one.
-//! - `- source:`, `- asked:`: Sources, which are required if a point has no evidence, and the public list that has the
-//!   question.
-//!
-//! The evidence is `simulated LESSON/STEP` if a step that runs shows the point happening, `text LESSON/STEP` if a step
-//! or its aside only states it, or `question LESSON/NAME` if only a question does. A model answer is not evidence for
-//! itself.
-//!
-//! `kafka-lab lesson coverage` counts the key points. A question is **missing** if any of its points has no evidence,
-//! **simulated** if more than half of them are simulated, and otherwise **text only**. `tests/lessons/answers.rs` fails if a
-//! link or evidence names a step or question that does not exist. Whether that step really teaches the point is the
-//! author's judgement.
+//! `docs/reference/course-files.md` describes the format.
 
 use std::sync::OnceLock;
 

@@ -1,7 +1,6 @@
 //! The sources of a model answer, a handbook table, an error page or a worked design.
 //!
-//! A source is `- source: WHAT IT SUPPORTS: WHERE`, and a public question is `- asked: TITLE`. Either may end in ` |
-//! https://ADDRESS`. State a fact in one place, and refer to that place from the others.
+//! `docs/reference/course-files.md` describes the format.
 
 use crate::Words;
 

@@ -1,17 +1,6 @@
 //! The course as `course.toml` defines it: modules with their lessons in teaching order, and learning paths.
 //!
-//! Each `[[path]]` of `course.toml` has a `name`, `title`, `summary`, `icon` and `lessons`. Its optional `challenges`
-//! are tables of `name`, the path's lesson that the challenge comes `after`, and estimated `minutes`. A path with
-//! `assumes = "core"` may use the terms of that path without introducing them. Paths are compiled in, so a change to
-//! one needs a build.
-//!
-//! A path may have `[[path.chapter]]` tables. Each has a `title`, a one-line `question`, its `first` lesson, and a
-//! `picture` from `web/src/pages/site/course/thumbnail.rs`. `tests/lessons/course.rs` checks these paths:
-//!
-//! - `core`: 20 lessons and four challenges in six chapters. It is the default, and every other lesson is optional.
-//! - `hour`: 45 to 65 minutes.
-//! - `interview`: 250 to 325 minutes, and it has the lesson of every key point's evidence for the questions of `weight:
-//!   3`. `kafka-lab lesson coverage` exits with status 1 on a gap.
+//! `docs/reference/course-files.md` describes the format.
 
 use std::{
     io,

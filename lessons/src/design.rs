@@ -1,33 +1,7 @@
 //! System-design exercises: the files in `designs/`, which state requirements and the choices that a design consists of.
 //! `trial` runs a design under the exercise's faults.
 //!
-//! Each file `designs/NAME.toml` is an exercise at `/#design=NAME`. The learner selects one option of every choice. The
-//! page appends those options' statements to the scenario, runs the phases from time zero, and then evaluates the
-//! requirements.
-//!
-//! - `number`, `title`, `summary`, `terms`: The position in the list of exercises, the text of its link, and further
-//!   words for search.
-//! - `brief`, `answer`: The paragraphs of the task and of the model answer.
-//! - `simplified`: What the simulation scales down or only models.
-//! - `scenario`, `seed`: The scenario that all designs share, and the seed of every run in the page.
-//! - `[[choice]]`: A `title` and its options. Each `option` has a `label` and a `scenario`, and one has `reference =
-//!   true`.
-//! - `[[phase]]`: Script lines in `do`, and a `text` that the brief lists with the phase's start time. `let.NAME`
-//!   evaluates an expression when the phase begins, for its own lines and for later phases and requirements.
-//! - `[[requirement]]`: Its `text`, the expression `value` with the label `measure` and optionally `unit = "ms"`, the
-//!   condition `holds`, and the explanation `why`.
-//! - `[[requirement.cause]]`: A reason for the requirement to fail. Its `text` is shown if the requirement failed and
-//!   the condition `when` is true at the end of the run.
-//!
-//! Use `wait` rather than `until`, so that every design meets the same faults at the same times.
-//!
-//! Measure the requirement itself. Count lost and repeated events by their ID, with `missing_rows` and
-//! `duplicate_rows`: a count of offsets misses a record that a retry stored twice, and in a difference of totals a
-//! duplicate hides a loss.
-//!
-//! `why` is shown whether or not the requirement held, so it must be true of every design. Put what is true of only
-//! some designs in a cause. Expressions can use the variable `scenario`, which is the design's scenario text. `holds`
-//! and `when` can also use the measured `value`.
+//! `docs/reference/course-files.md` describes the format.
 //!
 //! `tests/lessons/designs.rs` checks that the reference design meets every requirement on two seeds. It then runs each design
 //! that differs from the reference in one choice. Among those runs, every choice must break a requirement, every

@@ -3,38 +3,7 @@
 //! Causes that several pages have are in `errors/_causes.md`, and the code of remedies is in `errors/NAME.jsh`.
 //! The page downloads these files when it needs them.
 //!
-//! # Writing a page
-//!
-//! Each file `lessons/errors/NAME.md` is a page at `/#handbook=messages/NAME`. It has the constant part of the message
-//! as its title, a summary, and:
-//!
-//! - `## about`: `- from:` with `Java client`, `librdkafka`, `Broker` or `Schema Registry`. One `- message:` for each
-//!   wording, with an example of each variable part in `{braces}`. `- decides:` with the phrases that set the wordings
-//!   apart from similar messages, `- code:` for each related error code, `- see: LESSON/STEP | Caption`, `- asked:` and
-//!   `- source:`. The first step is the page's picture.
-//! - `## cause.NAME: CAUSE`: Paragraphs, `- check:` with how to tell it from the others, and any number of `- remedy:`,
-//!   `- include: NAME` and `- snippet: NAME`, in the order in which the remedy shows them. The likeliest comes first.
-//! - `## reproduce: CAPTION`: `- expect:` with a part of the output, and one fenced bash script that starts its own
-//!   cluster and ends by itself.
-//!
-//! The directory also has these files:
-//!
-//! - `_causes.md`: The causes and remedies that several pages include. Their paragraphs precede the page's own. A test
-//!   rejects near-duplicate causes.
-//! - `NAME.jsh`: The Java snippet of a remedy that changes a poll loop. `cargo xtask snippets --remedies` runs only
-//!   these.
-//! - `_areas.md`: The lessons and answers that search offers as near misses, with the signs in a log line that select
-//!   them.
-//!
-//! Search finds a page if the pasted text has about half of a wording outside its braces, or a long stretch of it that
-//! no other page has. An error code outside the braces must be in the text, and so must the first phrase of `decides`
-//! that the wording has. A wording without such a phrase must match in full, or it is only a near miss. Search also
-//! finds a phrase of three or more words that a cause has in backticks.
-//!
-//! The page wraps the script in a subshell that works in a temporary directory. The script must make a real client or
-//! node print the first wording. It may use kcat, curl, confluent-kafka, Kafka's scripts and the jars in
-//! `$KAFKA_HOME/libs`. `cargo xtask test native` runs the scripts that need neither Python nor Java, and with `--full`
-//! all of them.
+//! `docs/reference/course-files.md` describes the format.
 
 use std::collections::BTreeMap;
 

@@ -1,13 +1,7 @@
 //! The glossary of Kafka terms used by the lessons and the cluster diagram: `glossary.md`, and `messages.md` for
 //! protocol messages.
 //!
-//! `glossary.md` defines each Kafka term once. Add a new lesson's terms to it. Learners can open the definition where a
-//! step's text first uses the term. Before a term appears in a step, goal, question or option, a step of the same or an
-//! earlier lesson must introduce it as `**term**` and explain it in the surrounding text (`src/check/introduced.rs`).
-//! Entries below the rule (`---`) need no introduction.
-//!
-//! The rule is checked in the order of the course, and again for each path that has the lesson. There, only the path's
-//! earlier lessons and those of the path that it `assumes` count, and the message names the path.
+//! `docs/reference/course-files.md` describes the format.
 
 use std::sync::LazyLock;
 

@@ -2,16 +2,7 @@
 //!
 //! The page downloads these files when it needs them, so they are not part of its first load.
 //!
-//! The handbook has two files per module in `handbook/`, named after the module in lower case with hyphens. The `.svg`
-//! file is the diagram, 320 units wide and styled by the `d-` classes of `static/css/handbook.css`. The `.md` file has
-//! the module's name as its title, a summary, and the sections below. Definitions, defaults, model answers and the list
-//! of lessons are added automatically. A test fails on an unknown term, setting or lesson.
-//!
-//! - `## diagram: TEXT`: The diagram's text alternative.
-//! - `## terms`: One `- NAME` per glossary entry.
-//! - `## settings`: `- SCOPE NAME: TRADE-OFF`, where the scope is `broker`, `topic`, `producer` or `consumer`.
-//! - `## compare.NAME: TITLE`: Optional paragraphs, `- columns: A | B`, one `- row: HEADING | A | B` per row, and any
-//!   number of `- see: LESSON` and `- source:` lines.
+//! `docs/reference/course-files.md` describes the format.
 
 use std::collections::BTreeMap;
 

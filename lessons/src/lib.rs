@@ -20,10 +20,7 @@
 //! - Validation: `check`.
 //! - `from_session`: writes a lesson that replays a Sandbox session.
 //!
-//! The format of each other file of the course is described in the module that reads it: `course.toml` in `course`,
-//! `merged.toml` in `merged`, `glossary.md` in `glossary`, `handbook/` in `handbook`, `errors/` in `error_pages`,
-//! `asked.md` in `answers`, `cluster-quiz/` in `model::bank`, `designs/` in `design`, and `worked-designs/` in
-//! `worked_designs`. For `challenges/`, see `core/grader/src/challenge.rs`. `build.rs` computes a lesson's minutes.
+//! `docs/reference/course-files.md` describes the other files of the course. `build.rs` computes a lesson's minutes.
 #![forbid(unsafe_code)]
 // The supported interface is the format of the lessons' files.
 #![doc(hidden)]

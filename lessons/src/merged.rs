@@ -1,16 +1,6 @@
 //! Merged lessons: the current names of lessons, steps and questions of earlier releases.
 //!
-//! `lessons/merged.toml` has a table for each lesson that another absorbed, and for each that lost steps or questions.
-//! The tables are compiled in, so a lookup needs no lesson to be loaded, and `tests/lessons/course.rs` checks their names.
-//!
-//! To merge two lessons, add a table under the absorbed one's name, remove that lesson from `course.toml`, and delete
-//! its directory. Links, search and stored progress then lead to the merged lesson. A table has these keys:
-//!
-//! - `lesson`: the lesson that continues it, which may be itself.
-//! - `steps`, `questions`: for each old name, the step or question that continues it.
-//! - `title`: the old title, for search.
-//! - `module`: the old module, if it differs. Up to 0.3.0, solving an incident tested the learner out of its module.
-//! - `former`: a step's name for each step of 0.2.0, in order, because that release saved only an index.
+//! `docs/reference/course-files.md` describes the format.
 
 use lab_common::sorted::SortedMap;
 use serde::Deserialize;

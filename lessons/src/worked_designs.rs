@@ -2,10 +2,7 @@
 //!
 //! The page downloads these files when it needs them. The exercises that the simulator grades are in `design`.
 //!
-//! A design is `worked-designs/NAME.md` with a diagram in `NAME.svg`. After its title and the prompt, it has `## about`
-//! with `- term:` for search, `- see:`, `- asked:` and `- source:`, and `## diagram: TEXT`. Each `## part.NAME:
-//! HEADING` has paragraphs, a table as in a comparison, or both. The parts `requirements`, `topics`, `flow`, `sizing`
-//! and `failures` are required.
+//! `docs/reference/course-files.md` describes the format.
 
 use std::collections::BTreeMap;
 

@@ -3,27 +3,7 @@
 //! A [`Schema`] of any format gives its canonical text, checks compatibility, and converts records to and from JSON.
 //! JSON is passed as text, which keeps the order of fields and every digit of a number.
 //!
-//! # Records as JSON
-//!
-//! - Avro: A union is its plain value, or `{"long": 1}` if that fits several branches. Both are accepted. A missing
-//!   field takes its default. Dates, times and timestamps are ISO 8601, decimals are numbers, and bytes are strings of
-//!   `\u0000` to `\u00ff`. A schema that is only `bytes` is written without a length, as the serializers do.
-//! - Protobuf: ProtoJSON, with the field names of the `.proto` file and with fields that hold their default. `Any` and
-//!   `FieldMask` are ordinary messages. Unknown fields and extensions are kept in `"@unknown"`, as base64.
-//! - JSON Schema: The value in the order that was written. It is validated when it is produced, and not when it is
-//!   read.
-//!
-//! # Canonical text
-//!
-//! - Avro: Compact JSON, with attributes in the order of Java's `Schema.toString()`. Defaults, aliases and custom
-//!   properties stay. `normalize=true` also sorts custom properties.
-//! - Protobuf: `.proto` source without comments. A `FileDescriptorProto` in base64 is accepted, and returned for
-//!   `format=serialized`. `normalize=true` also qualifies type names, sorts imports, options, fields and enum values,
-//!   and writes every map as `map<K, V>`.
-//! - JSON Schema: Compact JSON, in the order that was written. `normalize=true` also sorts the members of every object.
-//!
-//! Sorting the values of a proto2 enum can change its default, which is its first value. With `normalize=true`, two
-//! such enums are the same schema, so give their fields an explicit `default`.
+//! `docs/reference/schemas.md` describes the JSON of records, and the canonical text of each format.
 
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,6 @@
 //! The result of a run, which `--json` prints, `--report` stores and the page draws.
+//!
+//! The doc comments of the types become `docs/reference/reports.md`.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +10,9 @@ pub const FORMAT: u32 = 1;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
+    /// No violation was found, and the evidence suffices.
     Passed,
+    /// A violation was found.
     Failed,
     /// No violation was found, but the round lacks the evidence for a pass, for example because its fault never fired.
     #[default]
@@ -17,10 +21,13 @@ pub enum Verdict {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
+    /// The version of this format, which is 1. Fields may be added without changing it.
     pub format: u32,
     /// The challenge's name, or `chaos`.
     pub challenge: String,
+    /// The seed that determined the run's random choices.
     pub seed: u64,
+    /// `failed` if any round failed, or else `inconclusive` if any round was or none ran, and otherwise `passed`.
     pub verdict: Verdict,
     /// Whether every round of the challenge was selected. Only then does a pass count as solving it.
     pub complete: bool,
@@ -29,21 +36,26 @@ pub struct Report {
     /// The options of a `chaos` run as shell text, including its seed.
     #[serde(default)]
     pub options: String,
+    /// The result of each round.
     pub rounds: Vec<RoundReport>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RoundReport {
+    /// The round's name, such as `baseline`.
     pub name: String,
     /// The property that a pass shows, such as "Survives a lost response".
     pub title: String,
+    /// The round's result.
     pub verdict: Verdict,
     /// One sentence on the outcome: what was checked, the first violation, or why the round is inconclusive.
     pub summary: String,
+    /// The guarantees that the program broke.
     pub violations: Vec<Violation>,
     /// Sentences shown with the verdict, which give a measurement or name something that the grader could not judge.
     pub notes: Vec<String>,
+    /// How long the round took.
     pub duration_ms: u64,
     /// The round's input, in the order in which it was written.
     pub records: Vec<RecordRow>,
@@ -67,6 +79,7 @@ pub struct RoundReport {
 pub struct FiredFault {
     /// The name that `--fault` takes.
     pub name: String,
+    /// The time since the round began.
     pub at_ms: u64,
 }
 
@@ -77,7 +90,7 @@ pub struct Violation {
     pub kind: String,
     /// The name of the first affected record, if the violation is about records.
     pub record: Option<String>,
-    /// The indexes in [`RoundReport::records`] of all affected records, starting with `record`.
+    /// The indexes in the round's `records` of all affected records, starting with `record`.
     pub affected: Vec<usize>,
     /// One sentence, such as "order-7303 was never processed, and neither were 4 other records".
     pub summary: String,
@@ -91,8 +104,9 @@ pub struct Violation {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Step {
-    /// An index in [`RoundReport::events`].
+    /// An index in the round's `events`.
     pub event: usize,
+    /// What happened in this step.
     pub text: String,
     /// The rule of Kafka that makes this step matter. It may be empty.
     pub note: String,
@@ -103,6 +117,7 @@ pub struct Step {
 pub struct RecordRow {
     /// A short name, such as `order-7303`.
     pub name: String,
+    /// The record's key.
     pub key: String,
     /// Where the record is stored: in the input topic, or else where its first copy is.
     pub at: Option<Place>,
@@ -135,6 +150,7 @@ pub struct Event {
     /// The time since the round began.
     pub at_ms: u64,
     pub kind: EventKind,
+    /// The participant that acted, or the sender of a request or a response.
     pub lane: Lane,
     /// The receiver, if the event is a request or a response.
     pub to: Option<Lane>,
@@ -142,7 +158,7 @@ pub struct Event {
     pub label: String,
     /// One sentence.
     pub text: String,
-    /// The indexes in [`RoundReport::records`] of the records that the event concerns.
+    /// The indexes in the round's `records` of the records that the event concerns.
     pub records: Vec<usize>,
     /// The committed offset of a commit, or the first offset of a fetch, an append or a resumed position.
     pub at: Option<Place>,
@@ -155,13 +171,17 @@ pub struct Event {
 pub enum EventKind {
     /// The grader wrote input records.
     Input,
+    /// The instance was started.
     Started,
+    /// The instance's process ended.
     Exited,
-    /// The grader sent SIGKILL. The instance is down until its next `Started`.
+    /// The grader sent SIGKILL. The instance is down until its next start.
     Killed,
     /// The grader sent SIGTERM.
     Terminated,
+    /// The grader paused the instance.
     Paused,
+    /// The grader resumed the instance.
     Resumed,
     /// The instance received an assignment from its group.
     Assigned,
@@ -169,6 +189,7 @@ pub enum EventKind {
     Left,
     /// The instance was told the committed offset at which to resume.
     Position,
+    /// The instance fetched records.
     Fetched,
     /// A broker appended records from the instance.
     Produced,

@@ -1,28 +1,6 @@
 //! The editorial rules, which apply only to the built-in course. This module checks most of those that need no run.
 //!
-//! For each lesson:
-//!
-//! - It has `sources`, a goal, and `terms`, each of which a step uses. An incident may use them in its takeaway
-//!   instead.
-//! - It has two or more questions, and asks two before its summary. It also has `## simplified`, and an exercise or
-//!   `## for-real`.
-//! - An incident instead has `minutes`, two right scripts and two wrong ones.
-//! - Every number in the text is a value, so that it cannot contradict the cluster. A digit in prose is an error.
-//! - A glossary term is introduced in bold before it is used.
-//! - A prediction has `right` and a callout with a `result`. Choose `right` from the text, so that the check fails if
-//!   the simulation disagrees.
-//! - A result has `holds`, unless it has `at`, `when` or a value in its text. A picture has at most three callouts.
-//! - Each value that a reply or the text after a step names is in the picture.
-//! - A question has `pinned` or `source`. One with `do` that a step asks also has `evidence`.
-//! - A snippet has 5 to 15 lines.
-//!
-//! A free step's `target` limits a remedy's cost only if Kafka imposes one. If the remedy is free, the text says so.
-//!
-//! # Clients and group protocols
-//!
-//! The course describes the Java client and, by default, the classic group protocol. Name the client beside a default
-//! that differs in librdkafka, and the protocol beside a behaviour that differs with `group.protocol=consumer`. The
-//! handbook's pages on producers, consumer groups and offsets compare them.
+//! `docs/reference/course-files.md` lists the rules.
 //!
 //! # Further checks
 //!

@@ -1,41 +1,7 @@
 //! Reads the bank of [`crate::cluster_quiz`] as a lesson without steps.
 //!
-//! `cluster-quiz/` holds the questions of **Quiz me**, as a lesson without steps. Each is about one partition and a
-//! group that reads it. subject.rs and the `[facts]` of `lesson.toml` describe them as variables. These keys differ
-//! from a lesson's:
+//! `docs/reference/course-files.md` describes the format, including the chains of questions about a diagnosis.
 //!
-//! - `when`: Needs no text, and excludes the states in which the rule fails. Include `simulated` if only a fork makes
-//!   the question safe, and `!attached` if Kafka's APIs do not show a value that you use.
-//! - `let.outcome`: The answer by Kafka's rule: a number for `answer = 'outcome'`, an option's name, or `none` to skip
-//!   these values of `draw`.
-//! - `do`: Required. It has no `until`, but may have `when CONDITION => LINES` and `for NAME in LIST => LINES`. On a
-//!   real cluster, the learner performs a script of one `kill` or `start`. Any other is asked about a held view.
-//! - `cluster.observed`: Required. The outcome after `do`, by what the cluster did rather than by the rule. It must
-//!   equal `outcome` in two forks with different timing. On a real cluster, it decides the answer.
-//! - `cluster.live`: Replaces `observed` on a real cluster, where the script's `type` lines do not run.
-//! - `cluster.unchanged`: For a question about one instant, which has only one fork: whether its premise outlasted
-//!   `do`. Otherwise the question is not posed.
-//! - `cluster.repair.OPTION`: Lines that run before `do`, separated by `; `. `observed` must then be true for the right
-//!   option, and false for the others.
-//! - `cluster.priority`, `cluster.urgent`: A number from 0 to about 100 by which the question is preferred, and a
-//!   condition under which it comes before the others, because the state is at risk although no diagnosis names it.
-//! - `cluster.lesson`, `cluster.lessons.OUTCOME`: The lesson that teaches the answer, and another for one outcome.
-//! - `cluster.offsets`, `cluster.nodes`: Whether the options that are numbers are offsets or nodes on the map.
-//!
-//! Explain the right option in two sentences, and a wrong one in one. An option that can be either has a second line,
-//! `- OPTION.right: ...`. Forks have a limit on their work, so a busy cluster gets mostly those with a short `do`.
-//!
-//! A `[[chain]]` in `lesson.toml` asks its `kinds` in an interview, each on the outcome of the one before, and ends in
-//! the `open` question of the interview's level. `only.KIND` restricts a question's variables, `then.KIND` has lines to
-//! run after it, and `## chain.NAME` has the lead-ins. A chain with `faults` is an Advanced incident. All its questions
-//! are about the cluster after one of those scripts, and any of its `open` questions can end it.
-//!
-//! A `[[diagnosis]]` in `lesson.toml` is the chain of questions about its `problems`, such as `Unavailable` or
-//! `Harm(Lost)`. The first one whose `when` holds is used. Each of its steps `why`, `follows`, `repair` and `price` asks
-//! the first of its kinds that applies, restricted by `only.KIND`. The variable `problem` is `none` outside such a chain.
-//! The chain of `Killed` restarts a real node that an earlier question had the learner kill.
-//!
-//! The three files of each subdirectory are appended to those of `cluster-quiz/`. Its `[[part]]` can add `facts`.
 //! `tests/lessons/diagnosed_quiz` checks these chains on a table of faults.
 //!
 //! `cargo test -p lab-lessons --test lessons cluster_quiz` checks the bank. `QUIZ_STATES` and `QUIZ_INTERVIEWS` set the numbers

@@ -1,34 +1,6 @@
 //! Reads what-if tables and side diagrams, which only lessons in the formats of 0.3.0 and 0.4.0 have.
 //!
-//! # Earlier formats
-//!
-//! Lessons that were written for earlier releases still run.
-//!
-//! **Steps with a scene** have no `subject`, and draw their `scene` as an incident does. A `predict` step asks a
-//! question, an `observe` step has a button that runs its `do` lines, and in an `act` step the learner performs them.
-//! The last two play until `done` is true. An `act` step can use `kill`, `stop`, `start`, `pause`, `resume`,
-//! `add-consumer` and `remove-consumer`, and needs offers for any other action. Such a lesson has goals and scripts,
-//! and `lesson check` fails if an offer or a random move would get no reply.
-//!
-//! A step's lines are shown at these times:
-//!
-//! - `- instruction:`, `- button:`: Until the step is done. `observe` needs both, and `act` the first.
-//! - `- result:`: When the step is done.
-//! - `- hint:`, `- aside: Title | Text`: On request in an `act` step, and below the text.
-//! - `- reply:`: After the offer on the line above it. Required for each wrong offer.
-//! - `- unmet:`: After a move that leaves its clause of `done` false. An `act` step needs one for each clause between
-//!   `&&`.
-//!
-//! These keys belong to that format:
-//!
-//! - `diagram = "NAME"`: Draws `## diagram.NAME: Title` beside the scene. Its lines are `- box: name | Title | Detail`,
-//!   which is the part `box:name`, `- down: Label` and `- up: Label`.
-//! - `highlight = ["properties:ID"]`: Shows that node's configuration files beside the scene.
-//! - `[what_if]`: Compares two runs in the summary. `## what-if` has a label for every run and figure.
-//!
-//! **A lesson without scenes**, in the format of 0.2.0, is shown like an incident, and ends with `## done`. A step's
-//! `- ` items label its `offer` lines, and each goal has three numbered hints. `show`, `turn` and a goal's `offer` have
-//! no effect.
+//! `docs/reference/lesson-format.md` describes those formats.
 
 use lab_common::sorted::SortedSet;
 use lab_sim::sim::Scenario;

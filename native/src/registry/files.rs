@@ -1,18 +1,6 @@
 //! Reads a schema file together with the files that it imports.
 //!
-//! `produce --value-schema FILE` and `--key-schema FILE` register a file. Its extension, in any letter case, gives the
-//! format: `.avsc` or `.avro`, `.proto`, or `.json`. A `.json` file is taken for Avro if it cannot be a JSON Schema.
-//!
-//! Each import is registered under a subject with its name, which is:
-//!
-//! - Avro: The type's full name. File: The file in the same directory that defines the type, and the fewest others.
-//! - Protobuf: The path in `import`. File: That path from each `--proto-path`, as in `protoc`. Without one, from the
-//!   working directory, and then from the directories that contain `FILE`.
-//! - JSON Schema: The `$ref`, without its fragment. File: That path from the directory of the referring file.
-//!
-//! For a `$ref` that is a URL, the end of its path is looked for beside the referring file. If a path leads to no file,
-//! its last segment is looked for there too, unless a `--proto-path` is given. Nothing is registered if the files do
-//! not parse together, if they import each other, or if two of them provide one name.
+//! `docs/reference/schemas.md` describes how the files are found and named.
 
 mod rivals;
 

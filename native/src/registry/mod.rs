@@ -1,36 +1,7 @@
 //! A Schema Registry with Confluent's REST API, which keeps its state in a Kafka topic, and a client of any registry.
 //!
-//! # Differences from Confluent's registry
-//!
-//! These were read in the source of 8.3.1, and not measured. The lab:
-//!
-//! - Rejects a declared Protobuf option whose value has the wrong type.
-//! - Keeps zero first in a normalized enum of proto3.
-//! - Accepts a message that has moved into an import of the same package.
-//! - Accepts the changes to a JSON Schema union that it can prove safe.
-//! - Compares `patternProperties` under `LENIENT` too.
-//! - Does not check `format`.
-//! - Applies a global setting to a subject that has other settings of its own.
-//! - Keeps the soft-deleted versions when the mode changes to `IMPORT`.
-//!
-//! These rules keep old records readable:
-//!
-//! - An import cannot give the ID of a permanently deleted schema to another schema, or to one with references. Import
-//!   into a new cluster instead.
-//! - An import cannot replace a version that is not deleted.
-//! - A schema cannot be deleted permanently while a soft-deleted schema refers to it.
-//!
-//! # Using an existing topic
-//!
-//! Stop the other registry first, because it does not take part in the fencing. Its data contracts are served, but
-//! their subjects accept no new versions. Neither does a subject whose configuration, or the global one, adds rules or
-//! metadata, until you delete that configuration. The ID of a schema that it deleted permanently is unknown once
-//! compaction has run, and may be assigned again.
-//!
-//! A record that the registry does not understand, such as a schema in a context, is logged and skipped, and its ID
-//! stays reserved. A request that needs such a version, as the latest or for a compatibility check, fails with error
-//! 50001. If the record has no readable ID, no new ID is assigned. Both last until you produce a corrected record or a
-//! tombstone with its key (`produce --input json`, with a `value` of `null`).
+//! `docs/reference/schemas.md` describes the differences from Confluent's registry, and the use of a topic that another
+//! registry has written.
 
 mod api;
 pub(crate) mod client;

@@ -2,7 +2,12 @@
 
 use std::fs;
 
-use crate::markdown::{code_list, escape, table};
+use lab_lessons::Scene;
+
+use crate::{
+    markdown::{code, code_list, escape, table},
+    source::{find_all, read},
+};
 
 /// Each table's heading, with the file in `lessons/src` and the struct that define its keys.
 const TABLES: &[(&str, &str, &str)] = &[
@@ -41,7 +46,20 @@ fn the_page_lists_every_key() {
         text += &format!("### {heading}\n\n{}\n", table(["Key", "Type", "Meaning"], keys(&source, name)));
     }
 
-    crate::check_page("lesson-format.md", &[("keys", text)]);
+    crate::check_page("lesson-format.md", &[("keys", text), ("scenes", scenes())]);
+}
+
+/// Returns the table of the scenes, each with the first sentence of its doc comment and with its parts.
+fn scenes() -> String {
+    let variants = read("core/picture/src/scene.rs");
+    let arms = read("lessons/src/scene.rs");
+    let rows = Scene::ALL.map(|scene| {
+        let [comment] = find_all(&variants, &format!(r"((?: +///.*\n)+) +{scene:?},"))[0];
+        let [subject] = find_all(comment, r"/// Shows ([^.\n]+)\.")[0];
+        let [parts] = find_all(&arms, &format!(r"Scene::{scene:?} =>[^\[]+\[([^\]]+)\]"))[0];
+        [code(scene.name()), escape(subject), code_list(find_all::<1>(parts, r#""([^"]+)""#).concat())]
+    });
+    table(["Scene", "Shows", "Parts"], rows)
 }
 
 /// Returns a row for each field of the struct `name` in `source`.

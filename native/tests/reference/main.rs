@@ -22,12 +22,13 @@ mod metrics;
 mod page;
 mod pages;
 mod processors;
-mod resend;
+mod reports;
 mod routes;
 mod scenarios;
 mod source;
 mod types;
 mod views;
+mod written;
 
 use std::{env, fs, path::Path};
 

@@ -3,22 +3,7 @@
 //! One graph of subschemas serves both validation and compatibility. The validator is our own because it must stop
 //! after a number of steps: a short schema can otherwise make a validator take exponential time.
 //!
-//! As in Confluent's registry, a reader may newly require a property that has a `default`. Validators do not fill in
-//! defaults, so the application must.
-//!
-//! A `oneOf` may gain branches, and its branches may change, as long as each of the writer's branches has a compatible
-//! branch of its own in the reader. As in Confluent's registry, overlap is not a reason to reject, although a value
-//! that matches two branches is invalid. A verbose test warns of it. To rule it out, give each branch a required
-//! property with its own `const`, or use `anyOf`.
-//!
-//! Other changes that the registry cannot prove compatible are rejected as `UNDECIDABLE`. Examples are a different
-//! `pattern`, and most changes under `not`, `if` or `contains`.
-//!
-//! Drafts 4, 6, 7, 2019-09 and 2020-12 are supported, and a missing or unknown `$schema` means draft 7. A `$ref` can
-//! reach the schema, its references and the standard meta-schemas, and is never fetched. A dynamic reference keeps the
-//! target of the first path that reaches it. `format` is not checked, so adding one causes no warning. Patterns follow
-//! ECMA-262. A pattern that is very large, or has a backreference, a possessive quantifier or unknown syntax, is not
-//! checked, and `produce` prints a note.
+//! `docs/reference/schemas.md` describes the supported drafts and the rules of compatibility.
 
 mod build;
 mod compare;

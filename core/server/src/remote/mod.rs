@@ -12,24 +12,7 @@
 //!
 //! `replica/tiered.rs` applies these rules to the broker's replicas, and `broker/remote` reads and writes the topic.
 //!
-//! `__remote_log_metadata` is the only list of the remote segments, so never delete it. The first broker creates it
-//! with the size of `__consumer_offsets`, but at most 50 partitions and 3 replicas. The keys
-//! `rlmm.config.remote.log.metadata.topic.num.partitions`, `.replication.factor`, `.min.isr` and `.retention.ms`
-//! override that. The brokers use the topic as clients of the inter-broker listener, so with ACLs their principal needs
-//! Read and Write on it, unless it is a super user.
-//!
-//! # Differences from Apache Kafka
-//!
-//! Each case gives Kafka's behaviour first.
-//!
-//! - A topic is deleted while its leader or the store is down: Its objects stay. Kafka Lab: They are deleted later. If
-//!   the broker in charge has missed the deletion because of a metadata snapshot, they stay, with a warning.
-//! - A broker has a tiered topic, but remote storage is off: It does not start. Kafka Lab: It keeps all local segments,
-//!   logs the cause, and fails remote reads with `KAFKA_STORAGE_ERROR`.
-//! - `__remote_log_metadata`: Inherits the brokers' defaults. Kafka Lab: Also has `flush.messages=1`, no size limit and
-//!   no unclean elections.
-//! - A broker's memory: Lists the segments of its own partitions. Kafka Lab: Lists those of all partitions, and caches
-//!   up to 256 MiB of remote data.
+//! `docs/reference/tiered-storage.md` describes that topic's settings, and the differences from Apache Kafka.
 
 mod segment;
 

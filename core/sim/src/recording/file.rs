@@ -1,6 +1,5 @@
-//! The recording file format: a magic line, a header, then entries. Each is framed by a length and a checksum, so a
-//! truncated recording (of a killed process) ends at the last complete entry, and corruption can be located. Reading
-//! never allocates more than the file's size.
+//! Writes and reads the recording file that `docs/reference/files.md` describes. Reading never allocates more than the
+//! file's size.
 
 use bytes::{Buf, Bytes};
 use lab_protocol::release::Release;

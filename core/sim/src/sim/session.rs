@@ -1,8 +1,7 @@
 //! A session describes a run: a scenario, a seed, timed actions and a cursor. It is encoded in links, printed for
 //! failing fuzz seeds and attached to bug reports. Replaying it anywhere gives the same hash.
 //!
-//! Format: `1/sandbox/7/c12500000/5000000:kill:1/...~CHECK`. Times are in microseconds. Text in actions is
-//! percent-encoded, so the whole link is valid in a URL fragment. The check digits detect a truncated or mistyped link.
+//! `docs/reference/files.md` describes the format of a link.
 
 use lab_runtime::{machine::Time, view::Action};
 use thiserror::Error;

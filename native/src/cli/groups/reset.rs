@@ -1,9 +1,6 @@
 //! `groups reset-offsets`, `groups export-offsets` and `groups restore-offsets`.
 //!
-//! Each line of the file is `TOPIC,PARTITION,OFFSET`, and begins with the group unless the command names exactly one.
-//! `kafka-consumer-groups --reset-offsets` writes the same format with `--export`, and reads it with `--from-file`,
-//! where an offset outside the log becomes the log's start or end offset. Unlike that tool, `export-offsets` and the
-//! page's Export also work while the group has members, and on share groups.
+//! `docs/reference/files.md` describes the file of offsets.
 
 use std::{
     fs::File,
