@@ -181,7 +181,7 @@ impl State {
         if self.frames().sends.ambiguous() > 0 {
             self.doubt = Some("The program sent equal records, so a retry cannot be told from a loss. Make them distinct, or enable idempotence.".into());
         }
-        self.proof = Some(format!("The frames showed no violation in {}.", count(compared, "record")));
+        self.proof = Some(format!("The requests and responses showed no violation in {}.", count(compared, "record")));
     }
 
     /// Decides which missing inputs count, and whether the run has shown enough to pass. `inputs` is the number that the
