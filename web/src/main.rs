@@ -8,19 +8,22 @@ mod pages;
 mod state;
 mod views;
 
+const NO_CATALOG: &str = "<p role=\"alert\">This page was built without its catalog of lessons. \
+    Run <code>cargo xtask lab</code> or <code>trunk serve</code> in the root of the checkout.</p>";
+
 fn main() {
     console_error_panic_hook::set_once();
     if state::backend::work() {
         return;
     }
 
-    // A page that Trunk builds has no lessons.
-    lab_lessons::install_catalog(state::library::embedded("catalog").unwrap_or_default());
+    let document = web_sys::window().and_then(|window| window.document()).expect("a page has a document");
+    let root = document.get_element_by_id("page").expect("index.html has an element for the page");
+    let Some(catalog) = state::library::embedded("catalog") else { return root.set_inner_html(NO_CATALOG) };
+    lab_lessons::install_catalog(catalog);
 
     base::focus::install();
 
-    let document = web_sys::window().and_then(|window| window.document()).expect("a page has a document");
-    let root = document.get_element_by_id("page").expect("index.html has an element for the page");
     if base::storage::is_embedded() {
         yew::Renderer::<embedded::Embedded>::with_root(root).render();
     } else {

@@ -34,6 +34,15 @@ export async function previewWhileLoading(page, host) {
 }
 
 /** @type {Journey} */
+export async function missingCatalog(page, host) {
+  host.files.set('index.html', Buffer.from(String(host.files.get('index.html')).replace('id="catalog"', '')));
+  host.files.delete('sw.js');
+
+  await page.open(`${host.url}#course`);
+  await page.shows('#page > [role=alert]', /built without its catalog/);
+}
+
+/** @type {Journey} */
 export async function offlineAfterOneDownload(page, host) {
   await page.open(`${host.url}#course`);
   await untilCached(page);
