@@ -2,7 +2,7 @@
 //! the committed WASM module if that matches the sources.
 //!
 //! `KAFKA_LAB_PAGE` names a page that is built separately, as `cargo xtask` does. A debug build reads `target/page` at run
-//! time instead, so that `cargo check` and `cargo test` do not wait for the page.
+//! time instead. It assembles that page only at a release, so that `cargo check` and `cargo test` never wait for WASM.
 
 use std::{
     env, fs,
@@ -33,7 +33,7 @@ fn embed_page() -> Result<(), Box<dyn std::error::Error>> {
     let (root, out) = (Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("..").canonicalize()?, env::var("OUT_DIR")?);
     let page = match env::var_os("KAFKA_LAB_PAGE") {
         Some(page) => root.join(page),
-        None if env::var("PROFILE")? == "debug" => target_directory(&root)?.join("page"),
+        None if env::var("PROFILE")? == "debug" => debug_page(&root, Path::new(&out))?,
         None => build_page(&root, &page_target(target_directory(&root)?, Path::new(&out)))?,
     };
     // With debug assertions the files are read at run time. Without them, a missing page is a compile error.
@@ -57,8 +57,24 @@ fn page_target(shared: PathBuf, out: &Path) -> PathBuf {
     if out.starts_with(&shared) || shared.join("page").is_dir() { shared } else { out.join("target") }
 }
 
-/// Runs `cargo xtask page` in the workspace `root`, which compiles nothing if the page in `target` is up to date.
-/// Returns the page's directory. The outer build has locked only the directory of its own profile.
+/// Returns the directory from which a debug build reads the page. In a checkout of a release, first assembles the page
+/// there from the committed module.
+fn debug_page(root: &Path, out: &Path) -> Result<PathBuf, Box<dyn std::error::Error>> {
+    let manifest = root.join("web/module/module.toml");
+    println!("cargo::rerun-if-changed={}", manifest.display());
+    let version = format!("version = {:?}", env::var("CARGO_PKG_VERSION")?);
+    let is_release = fs::read_to_string(manifest).is_ok_and(|text| text.lines().any(|line| line == version));
+
+    let target = target_directory(root)?;
+    if is_release && out.starts_with(&target) {
+        // The outer build has locked the directory in which `cargo xtask` is built.
+        run_page_task(root, &target.join("launcher"), &target, &["--if-committed"])?;
+    }
+    Ok(target.join("page"))
+}
+
+/// Builds the page in `target`, unless it is up to date, and returns the directory to embed. The outer build has locked
+/// only the directory of its own profile.
 fn build_page(root: &Path, target: &Path) -> Result<PathBuf, Box<dyn std::error::Error>> {
     for source in SOURCES {
         println!("cargo::rerun-if-changed={}", root.join(source).display());
@@ -67,9 +83,21 @@ fn build_page(root: &Path, target: &Path) -> Result<PathBuf, Box<dyn std::error:
     if let Ok(mut terminal) = fs::File::options().write(true).open("/dev/tty") {
         let _ = writeln!(terminal, "\r\x1b[K    Building the page, which takes minutes unless this is a release");
     }
+
+    run_page_task(root, target, target, &[])?;
+    Ok(target.join("compressed-page"))
+}
+
+/// Runs `cargo xtask page` in the workspace `root`, for the page in `target`. The task itself is compiled in `launcher`.
+fn run_page_task(
+    root: &Path,
+    launcher: &Path,
+    target: &Path,
+    flags: &[&str],
+) -> Result<(), Box<dyn std::error::Error>> {
     let mut cargo = Command::new(env::var("CARGO")?);
-    cargo.args(["run", "--locked", "--package", "xtask-page", "--", "page", "--target-dir"]).arg(target);
-    cargo.current_dir(root).env("CARGO_TARGET_DIR", target).stdout(std::io::stderr());
+    cargo.args(["run", "--locked", "--package", "xtask-page", "--", "page", "--target-dir"]).arg(target).args(flags);
+    cargo.current_dir(root).env("CARGO_TARGET_DIR", launcher).stdout(std::io::stderr());
     // These apply to the native build, and would override the flags for WASM in `.cargo/config.toml`.
     for name in ["CARGO_ENCODED_RUSTFLAGS", "RUSTFLAGS", "CARGO_BUILD_TARGET", "RUSTC_WORKSPACE_WRAPPER"] {
         cargo.env_remove(name);
@@ -77,5 +105,5 @@ fn build_page(root: &Path, target: &Path) -> Result<PathBuf, Box<dyn std::error:
     if !cargo.status()?.success() {
         return Err("the page could not be built; the cause is above".into());
     }
-    Ok(target.join("page"))
+    Ok(())
 }

@@ -16,7 +16,7 @@ pub const HOST: [&str; 6] =
 /// Returns the environment variable, as (name, value), that tells `native/build.rs` where xtask puts the web page. Every
 /// Cargo command must set the same value, or Cargo recompiles the native package.
 pub(crate) fn page() -> (&'static str, PathBuf) {
-    ("KAFKA_LAB_PAGE", xtask_page::page::directory())
+    ("KAFKA_LAB_PAGE", xtask_page::page::compressed_directory())
 }
 
 /// The flags that make rustdoc fail on a warning.

@@ -24,7 +24,7 @@ pub enum Build {
     /// For running the lab from a source checkout: optimized, but faster to compile than `Dist`.
     Quick,
     /// The build for tests. It has debug assertions and includes the bugs that mutation testing can switch on. The
-    /// binary reads the web page from `target/page` at run time.
+    /// binary reads the web page from `target/compressed-page` at run time.
     Checked,
     /// The build for distribution and benchmarks. It produces the smallest web page and the fastest binary, regardless
     /// of build time.
@@ -112,7 +112,7 @@ pub fn build(build: Build) -> Result<PathBuf> {
 /// Builds the `kafka-lab` binary for tasks that need no browser, and returns its path. The web page is built only if it
 /// is missing; a stale one is reused.
 pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
-    if !crate::target().join("page/index.html").exists() {
+    if !page::compressed_directory().is_dir() {
         return build(kind);
     }
     build_binary(&tools::shell()?, kind)

@@ -16,6 +16,8 @@
 //!    this file.
 //! 5. Run `cargo xtask mutations` to record its seed.
 
+mod essentials;
+
 use std::{
     fmt,
     path::{Path, PathBuf},
@@ -309,8 +311,8 @@ pub fn mutations(names: &[String]) -> Result<()> {
     ensure_all_detected(&chosen, &hunts)
 }
 
-/// Runs the `mutations` stage of `cargo xtask test`: the bugs in [`STAGE`], or all if `is_full`. Returns the number of bugs
-/// that it left out.
+/// Runs the `mutations` stage of `cargo xtask test`: the bugs in [`STAGE`], or all if `is_full`, and one in each area
+/// against plain `cargo test`. Returns the number of bugs that the first part left out.
 pub fn stage(is_full: bool) -> Result<usize> {
     let program = build()?;
     let all = bugs(&program)?;
@@ -318,6 +320,7 @@ pub fn stage(is_full: bool) -> Result<usize> {
     let chosen = select(&all, &names).context("update STAGE in xtask/src/mutations.rs")?;
     let hunts = detect_all(&program, &chosen, SEEDS)?;
     ensure_all_detected(&chosen, &hunts).context("repeat with `cargo xtask mutations BUG`")?;
+    essentials::check(&all)?;
     Ok(all.len() - chosen.len())
 }
 
@@ -383,7 +386,7 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
 /// up to `seeds` seeds.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     if let Some(&(_, name, why)) = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug) {
-        return Ok(has_failing_test(bug, name)?.then_some(Detector::Test { name, why }));
+        return Ok(has_failing_test(bug, &["--lib", "--test=engine"], name)?.then_some(Detector::Test { name, why }));
     }
     for (mut first, last) in recorded_seed(bug)?.map(|seed| (seed, seed)).into_iter().chain([(1, seeds)]) {
         while let Some((seed, scenario, what)) = first_violation(program, bug, first, last)? {
@@ -414,21 +417,20 @@ fn record_seeds(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
 }
 
 /// Runs the tests whose names contain `filter` with the injectable `bug` enabled, and returns whether any of them
-/// fails. Returns an error if no test matches.
-fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
+/// fails. `targets` are Cargo's arguments that select the executables. Returns an error if no test matches.
+fn has_failing_test(bug: &str, targets: &[&str], filter: &str) -> Result<bool> {
     let sh = shell()?;
     let script = filter.strip_prefix("sim/").and_then(|file| file.strip_suffix(".txt"));
     let filter = if script.is_some() { "scripts_print_their_expected_output" } else { filter };
     sh.set_var("ONLY", script.unwrap_or_default());
-    let targets = ["answers", "datadriven", "fuzz", "sasl", "acls"].map(|name| format!("--test={name}"));
-    let test = cargo::test_checked(&sh).arg("--lib").args(targets).arg(filter);
+    let test = cargo::test_checked(&sh).args(targets).arg(filter);
     let output = test.env("LAB_BUG", bug).ignore_status().output()?;
     let printed = String::from_utf8_lossy(&output.stdout);
     let results: Vec<&str> =
         printed.lines().filter(|line| line.starts_with("test ") && line.contains(filter)).collect();
     ensure!(
         !results.is_empty(),
-        "no test named {filter} ran for {bug}; if it was renamed, update BY_TEST in xtask/src/mutations.rs\n{}",
+        "no test named {filter} ran for {bug}; if it was renamed, update xtask/src/mutations\n{}",
         String::from_utf8_lossy(&output.stderr)
     );
     Ok(results.iter().any(|line| line.ends_with("FAILED")))

@@ -17,6 +17,7 @@ mod record;
 mod skips;
 mod stages;
 mod summary;
+mod trunk;
 
 use std::time::Instant;
 
@@ -57,21 +58,24 @@ const STAGES: &[Stage] = &[
     stage("examples", Full, Foreground, stages::examples),
     stage("challenges", Extended, Foreground, stages::challenges),
     stage("browser", Extended, Foreground, stages::browser),
+    stage("trunk", Extended, Foreground, stages::trunk),
     // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
     stage("lint", Extended, Background, stages::lint),
-    stage("lessons", Quick, Background, stages::lessons),
-    stage("fuzz", Quick, Background, stages::fuzz),
     stage("clippy", Extended, Background, stages::clippy),
     stage("docs", Full, Background, |sh| complete(Ok(cargo::doc(sh).run()?))),
     stage("compat", Extended, Background, |_| complete(compat::check(&Build::Checked.binary()))),
     stage("web", Extended, Background, stages::web),
     stage("macos", Full, Background, stages::macos),
+    // Last in their phase, because they use every core once the foreground stages have ended.
+    stage("lessons", Quick, Background, stages::lessons),
+    stage("fuzz", Quick, Background, stages::fuzz),
     stage("site", Full, Last, stages::site),
     // After the background stages, because a browser that is short of CPU takes a challenge's step for an endless loop.
     stage("journeys", Extended, Last, stages::journeys),
     // Needs free ports, and the test runner that `web` installs.
     stage("wasm", Extended, Last, stages::wasm),
     stage("lab", Extended, Last, stages::lab),
+    stage("plain", Full, Last, stages::plain),
     stage("module", Full, Last, stages::module),
 ];
 
@@ -94,7 +98,7 @@ type Check = fn(&Shell) -> Result<Vec<Skip>>;
 enum Set {
     /// `cargo xtask test`, which needs only Rust and installs nothing.
     Quick,
-    /// `cargo xtask test --extended`, which CI runs after the quick set.
+    /// `cargo xtask test --extended`, which CI runs together with the quick set.
     Extended,
     /// Only `cargo xtask test --full`.
     Full,
@@ -227,6 +231,9 @@ fn install_tools(options: &Options<'_>) -> Result<Tools> {
     }
     if selected.iter().any(|stage| stage.name == "journeys") {
         tools.add_other_browsers()?;
+    }
+    if selected.iter().any(|stage| stage.name == "trunk") {
+        tools.add_trunk()?;
     }
     Ok(tools)
 }

@@ -83,7 +83,15 @@ impl Tools {
         }
 
         if which("geckodriver").is_none() {
-            self.record(&["geckodriver"], install_geckodriver(&sh));
+            self.record(&["geckodriver"], conda_install(&sh, "geckodriver"));
+        }
+        Ok(())
+    }
+
+    /// Installs Trunk if it is missing. Only the `trunk` stage needs it.
+    pub(crate) fn add_trunk(&mut self) -> Result<()> {
+        if which("trunk").is_none() {
+            self.record(&["trunk"], conda_install(&shell()?, "trunk"));
         }
         Ok(())
     }
@@ -114,6 +122,7 @@ pub fn ensure_all() -> Result<()> {
     let mut tools = ensure_common()?;
     tools.add_script_linters()?;
     tools.add_other_browsers()?;
+    tools.add_trunk()?;
     ensure_wasm_test_runner()
 }
 
@@ -210,16 +219,16 @@ fn install_actionlint(sh: &Shell) -> Result<()> {
     Ok(cmd!(sh, "go install {ACTIONLINT}").env("GOBIN", home().join("bin")).quiet().run()?)
 }
 
-/// Installs Firefox's driver from conda-forge, because Debian does not package it.
-fn install_geckodriver(sh: &Shell) -> Result<()> {
-    ensure!(which("micromamba").is_some(), "install micromamba, or run `cargo install geckodriver`");
-    print_status("installing geckodriver with micromamba");
-    let prefix = home().join("geckodriver");
+/// Installs the Rust program `name`, which Debian does not package, from conda-forge.
+fn conda_install(sh: &Shell, name: &str) -> Result<()> {
+    ensure!(which("micromamba").is_some(), "install micromamba, or run `cargo install --locked {name}`");
+    print_status(&format!("installing {name} with micromamba"));
+    let prefix = home().join(name);
     sh.remove_path(&prefix)?;
-    cmd!(sh, "micromamba create -qy -p {prefix} --override-channels -c conda-forge geckodriver").quiet().run()?;
+    cmd!(sh, "micromamba create -qy -p {prefix} --override-channels -c conda-forge {name}").quiet().run()?;
 
     let programs = sh.create_dir(home().join("bin"))?;
-    Ok(cmd!(sh, "ln -sf {prefix}/bin/geckodriver {programs}").quiet().run()?)
+    Ok(cmd!(sh, "ln -sf {prefix}/bin/{name} {programs}").quiet().run()?)
 }
 
 /// Runs `cargo install` with `args`, installing into this project's own tool directory. It first tries with `--locked`.

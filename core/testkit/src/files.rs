@@ -28,6 +28,17 @@ pub fn compare(folder: &str, print: impl Fn(&str) -> Result<String, String> + Sy
     assert!(different.is_empty(), "{}", different.join("\n\n"));
 }
 
+/// Like [`compare`], for the one file `core/testdata/<path>`.
+pub fn compare_one(path: &str, print: impl Fn(&str) -> Result<String, String>) {
+    if let Some(difference) = compare_file(&testdata().join(path), print) {
+        panic!("{difference}");
+    }
+}
+
+fn testdata() -> PathBuf {
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../testdata")
+}
+
 fn compare_file(file: &Path, print: impl Fn(&str) -> Result<String, String>) -> Option<String> {
     let expected = fs::read_to_string(file).unwrap();
     match print(&expected) {
@@ -44,7 +55,7 @@ fn compare_file(file: &Path, print: impl Fn(&str) -> Result<String, String>) -> 
 /// Returns the sorted paths of the files in `core/testdata/<folder>`, except hidden ones such as `.DS_Store`. Panics
 /// if that directory is missing or empty.
 pub fn files(folder: &str) -> Vec<PathBuf> {
-    let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../testdata").join(folder);
+    let dir = testdata().join(folder);
     let entries = fs::read_dir(&dir).unwrap_or_else(|why| panic!("{}: {why}", dir.display()));
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
     files.retain(|file| !file.file_name().unwrap().to_string_lossy().starts_with('.'));

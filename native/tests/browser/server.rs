@@ -3,7 +3,7 @@
 use std::{
     io::{Read, Write},
     net::TcpStream,
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     time::{Duration, Instant},
 };
@@ -98,6 +98,11 @@ impl Server {
                 return None;
             }
         }
+        if !Path::new(env!("CARGO_TARGET_TMPDIR")).join("../page/index.html").exists() {
+            skip::missing_tool("the page, which `cargo xtask page` builds");
+            return None;
+        }
+
         let child = Command::new(binary()).args(args).stdin(Stdio::null()).stdout(Stdio::null()).spawn();
         Some(child.expect("kafka-lab starts"))
     }

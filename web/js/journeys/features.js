@@ -38,6 +38,41 @@ export async function lesson(page, host) {
 }
 
 /** @type {Journey} */
+export async function wholeLesson(page, host) {
+  const primary = '.ls-action > .is-primary';
+  const next = () => page.press('Next', primary);
+  await page.open(`${host.url}#lesson=lost-answer`);
+  await speedUp(page);
+
+  for (const step of [1, 2]) {
+    await page.shows('[aria-label=Lessons] span', new RegExp(`^Step ${step} `));
+    await page.press('', '.dr-options label');
+    await page.press('Lock in');
+    await page.press('', `.dr-press, ${primary}`);
+    await next();
+  }
+
+  await page.press('Run try 1');
+  await page.shows('.dr-status', /Not yet/);
+  await page.evaluate(`document.querySelector('.dr-knob :checked').dispatchEvent(new Event('change', { bubbles: true }))`);
+  await page.press('Hint');
+  await page.press('Set it for me');
+  await page.shows('.dr-status', /Target met/);
+  await next();
+
+  for (const step of [4, 5]) {
+    await page.shows('[aria-label=Lessons] span', new RegExp(`^Step ${step} `));
+    await page.press('', 'form[aria-label=Question] label');
+    await page.press('Lock in');
+    await next();
+  }
+
+  await page.shows('[aria-label=Lesson]', /Lesson complete/);
+  await page.follow('#course');
+  await page.shows('.co-head', /1 of 20 lessons/);
+}
+
+/** @type {Journey} */
 export async function sandboxQuizAndShare(page, host) {
   const isDown = `lab.view().nodes.find(({ id }) => id === 1).process === 'down'`;
   await page.open(`${host.url}#sandbox`);

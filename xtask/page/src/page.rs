@@ -1,11 +1,12 @@
-//! Builds the page into `target/page`, which the binary embeds. `web/index.html` lists its assets in Trunk's syntax.
-//! Trunk itself is not used: it takes longer to compile than the rest of a first build.
+//! Builds the page into `target/page`. `web/index.html` lists its assets in Trunk's syntax. Trunk is optional, because it
+//! takes longer to compile than the rest of a first build, and its hook runs this code too.
 
 mod challenges;
 mod embed;
 mod lessons;
 pub mod server;
 mod stamp;
+mod trunk;
 
 use std::{
     fs,
@@ -41,9 +42,17 @@ const MAX_DIST_BYTES: u64 = 4_400_000;
 /// The corresponding limit for the uncompressed module of other builds, which the tests check.
 const MAX_QUICK_BYTES: u64 = 25_300_000;
 
+/// The name of [`compressed_directory`], which `native/build.rs` also has.
+const COMPRESSED: &str = "compressed-page";
+
 /// Returns the directory into which the page is built.
 pub fn directory() -> PathBuf {
     crate::target().join("page")
+}
+
+/// Returns the directory that the binary embeds. It has each file of the page once: with gzip, if it has such a copy.
+pub fn compressed_directory() -> PathBuf {
+    crate::target().join(COMPRESSED)
 }
 
 /// Builds the page into [`directory`], unless the page there is up to date.
@@ -51,20 +60,33 @@ pub fn build(sh: &Shell, profile: Profile) -> Result<()> {
     build_in(sh, profile, &crate::target())
 }
 
-/// Runs `cargo xtask page [--target-dir DIR]`, which builds the web page. The native package's build script passes
-/// `--target-dir`.
+/// Runs `cargo xtask page`, which builds the web page. Its options are for Trunk and for the build script of the native
+/// package, whose debug build takes the page only `--if-committed`.
 pub fn page(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
-    match args {
+    match Vec::from_iter(args.iter().map(String::as_str))[..] {
         [] => build(&sh, Profile::Quick).and_then(|()| check_size(Profile::Quick)),
-        [flag, target] if flag == "--target-dir" => build_in(&sh, Profile::Soonest, &std::path::absolute(target)?),
-        _ => bail!("page takes only --target-dir DIR"),
+        ["--trunk"] => trunk::stage(&sh),
+        ["--target-dir", _, "--if-committed"] if !is_committed()? => Ok(()),
+        ["--target-dir", target] | ["--target-dir", target, "--if-committed"] => {
+            build_in(&sh, Profile::Soonest, &std::path::absolute(target)?)
+        }
+        _ => bail!("page takes only --trunk, or --target-dir DIR [--if-committed]"),
     }
 }
 
+/// Whether the committed module matches the sources.
+fn is_committed() -> Result<bool> {
+    Ok(committed::verify(&committed::directory(), &sources::code_hash(&crate::root())?).is_ok())
+}
+
 fn build_in(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
-    let _lock = stamp::lock(target).with_context(|| format!("cannot write to {}", target.display()))?;
+    let _lock = lock(target)?;
     build_locked(sh, profile, target)
+}
+
+fn lock(target: &Path) -> Result<fs::File> {
+    stamp::lock(target).with_context(|| format!("cannot write to {}", target.display()))
 }
 
 fn build_locked(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
@@ -72,7 +94,7 @@ fn build_locked(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     let code = sources::code_hash(&crate::root())?;
     let kind = choose_module(profile, &code);
     let stamp = format!("{} {profile:?} {}", stamp::hashes(&code)?, kind.name());
-    if stamp::read(target) == stamp {
+    if stamp::read(target) == stamp && target.join(COMPRESSED).is_dir() {
         print_status("the page is up to date");
         return Ok(());
     }
@@ -92,8 +114,11 @@ fn build_locked(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     }
 
     sh.remove_path(target.join(stamp::FILE))?;
-    sh.remove_path(target.join("page"))?;
-    fs::rename(new, target.join("page"))?;
+    copy_compressed(sh, &new, &target.join("compressed-page.new"))?;
+    for name in ["page", COMPRESSED] {
+        sh.remove_path(target.join(name))?;
+        fs::rename(target.join(format!("{name}.new")), target.join(name))?;
+    }
     if profile == Profile::Dist {
         check_size(profile)?;
     }
@@ -226,14 +251,14 @@ fn hashed_name(path: &Path, content: &[u8]) -> Result<String> {
     Ok(format!("{stem}-{:016x}.{ending}", hash.finish()))
 }
 
-/// Writes a gzip copy of each WASM, JS, CSS and JSON file, for a server to send, and for `Dist` also a Brotli copy.
+/// Writes a gzip copy of each WASM, JS, CSS, JSON and text file, for a server to send, and for `Dist` also a Brotli copy.
 fn compress(sh: &Shell, directory: &Path, module: &Module, profile: Profile) -> Result<()> {
     let mut files = Vec::new();
     for path in sh.read_dir(directory)? {
         let extension = path.extension().and_then(|it| it.to_str()).unwrap_or_default();
         let compressed = match extension {
             "wasm" => &module.compressed,
-            "js" | "css" | "json" => &gzip::compress(&sh.read_binary_file(&path)?, Compression::default())?,
+            "js" | "css" | "json" | "txt" => &gzip::compress(&sh.read_binary_file(&path)?, Compression::default())?,
             _ => continue,
         };
         sh.write_file(path.with_extension(format!("{extension}.gz")), compressed)?;
@@ -249,4 +274,37 @@ fn compress(sh: &Shell, directory: &Path, module: &Module, profile: Profile) -> 
             .run()?;
     }
     Ok(())
+}
+
+/// Copies the files of the page in `directory` to `output`, except Brotli copies and the originals of gzip copies.
+fn copy_compressed(sh: &Shell, directory: &Path, output: &Path) -> Result<()> {
+    sh.remove_path(output)?;
+    sh.create_dir(output)?;
+
+    for path in sh.read_dir(directory)? {
+        let extension = path.extension().and_then(|it| it.to_str()).unwrap_or_default();
+        if extension != "br" && !path.with_extension(format!("{extension}.gz")).exists() {
+            sh.copy_file(path, output)?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_compressed_page_has_each_file_once() {
+        let sh = Shell::new().unwrap();
+        let target = tempfile::tempdir().unwrap();
+        sh.change_dir(target.path());
+        for file in ["page/index.html", "page/a.wasm", "page/a.wasm.gz", "page/a.wasm.br", "output/old.js.gz"] {
+            sh.write_file(file, "").unwrap();
+        }
+
+        let output = target.path().join("output");
+        copy_compressed(&sh, &target.path().join("page"), &output).unwrap();
+        assert_eq!(sh.read_dir(&output).unwrap(), ["a.wasm.gz", "index.html"].map(|name| output.join(name)));
+    }
 }

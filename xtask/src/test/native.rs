@@ -12,8 +12,8 @@ use crate::{cargo, lab::Build, peer};
 /// The test executable that the two stages share.
 const SUITE: &str = "suite";
 
-/// The test executable that `cluster` runs whole.
-const LIBRARY: &str = "test_cluster";
+/// The test executables that `cluster` runs whole. Plain `cargo test` runs them too.
+const WHOLE: [&str; 2] = ["essentials", "test_cluster"];
 
 /// The test executables that belong to the `browser` stage and to `cargo xtask pictures`.
 const IN_CHROMIUM: [&str; 2] = ["browser", "pictures"];
@@ -41,8 +41,8 @@ const LAST: [&str; 2] =
 /// The `cluster` stage: real clusters with the lab's own clients.
 pub(super) fn cluster(sh: &Shell) -> Result<()> {
     let suite = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(cluster_tests(sh)?).run();
-    let library = test(sh, &[LIBRARY.into()]).run();
-    Ok(suite.and(library)?)
+    let whole = test(sh, &WHOLE.map(String::from)).run();
+    Ok(suite.and(whole)?)
 }
 
 /// The `native` stage: all other tests of real processes.
@@ -50,7 +50,8 @@ pub(super) fn remaining(sh: &Shell) -> Result<()> {
     peer::jars()?;
     peer::connector_jars()?;
     let mut executables = integration_tests(sh, "native".as_ref())?;
-    executables.retain(|name| name != SUITE && name != LIBRARY && !IN_CHROMIUM.contains(&name.as_str()));
+    executables
+        .retain(|name| name != SUITE && !WHOLE.contains(&name.as_str()) && !IN_CHROMIUM.contains(&name.as_str()));
     let others = test(sh, &executables).run();
 
     let skipped = cluster_tests(sh)?.into_iter().chain(LAST.map(String::from)).map(|name| format!("--skip={name}"));

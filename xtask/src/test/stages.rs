@@ -21,6 +21,10 @@ const APPLICATION: &str = "streams-word-count";
 /// The only unit test that runs another program, which is git.
 const GIT_TEST: &str = "results::tests::a_changed_checkout_has_no_origin";
 
+/// Cargo's arguments for two runs that together cover every target. The first leaves out the test executables that plain
+/// `cargo test` does not run.
+const ALL_TARGETS: [&str; 2] = ["--all-targets", "--test=*"];
+
 fn is_full(sh: &Shell) -> bool {
     sh.var_os(FULL).is_some()
 }
@@ -32,8 +36,10 @@ pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
 
 pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
     // The page has no code that depends on the target, so it is linted for the host too, and core is checked only once.
-    let all = ["--workspace", "--all-targets", "--features=xtask/browser"];
-    cargo::low_priority(sh).args(["clippy", "--quiet"]).args(all).args(["--", "-D", "warnings"]).run()?;
+    for targets in ALL_TARGETS {
+        let clippy = cargo::low_priority(sh).args(["clippy", "--quiet", "--workspace", "--features=xtask/browser"]);
+        clippy.arg(targets).args(["--", "-D", "warnings"]).envs([cargo::page()]).run()?;
+    }
     Ok(Vec::new())
 }
 
@@ -247,6 +253,22 @@ pub(super) fn lab(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
+/// Builds and serves the page with Trunk, and finishes a lesson on its output.
+pub(super) fn trunk(sh: &Shell) -> Result<Vec<Skip>> {
+    let skips = missing(WHOLE_STAGE, &["trunk", "node", "chromium", "chromedriver"]);
+    if skips.is_empty() {
+        super::trunk::check(sh)?;
+    }
+    Ok(skips)
+}
+
+/// Runs plain `cargo test` and `cargo run` as a reader of the README does. CI runs those tests on its optimized build.
+pub(super) fn plain(sh: &Shell) -> Result<Vec<Skip>> {
+    cargo::low_priority(sh).arg("test").run()?;
+    cargo::low_priority(sh).args(["run", "--", "--version"]).run()?;
+    Ok(Vec::new())
+}
+
 /// Runs the web page's unit tests as WASM under Node. Rendering is not covered here, because the `browser` stage tests
 /// it.
 pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
@@ -291,10 +313,10 @@ pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
     // Replaces the build scripts that need a C compiler for macOS. A check links nothing.
     let without_c = |library| format!("--config=target.{}.{library}.rustc-link-lib=[]", tools::MACOS);
     let [ring, lz4, zstd] = ["ring_core_0_17_14_", "lz4", "zstd"].map(without_c);
-    let checks: [(&str, &[&str]); 2] = [
-        (tools::MACOS, &["--workspace", "--exclude", "lab-web", "--all-targets", &ring, &lz4, &zstd]),
-        (tools::WINDOWS, &["--package", "xtask-page"]),
-    ];
+    let [most, other_tests] =
+        ALL_TARGETS.map(|targets| ["--workspace", "--exclude", "lab-web", targets, &ring, &lz4, &zstd]);
+    let checks: [(&str, &[&str]); 3] =
+        [(tools::MACOS, &most), (tools::MACOS, &other_tests), (tools::WINDOWS, &["--package", "xtask-page"])];
 
     let mut skips = Vec::new();
     for (target, args) in checks {
@@ -305,7 +327,7 @@ pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
         }
 
         let check = cargo::low_priority(sh).args(["check", "--quiet", "--target", target]).args(args);
-        check.env("RUSTFLAGS", "-Dwarnings").run()?;
+        check.env("RUSTFLAGS", "-Dwarnings").envs([cargo::page()]).run()?;
     }
     Ok(skipped_unless(skips.len() < checks.len(), skips))
 }

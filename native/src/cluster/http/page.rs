@@ -18,8 +18,8 @@ const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
 
 const MISSING: &str = "<!doctype html><title>Kafka lab</title>\
     <h1>The page is not built into this binary</h1>\
-    <p>It was built with <code>--no-default-features</code>, or it is a debug build. Install it with its default features, \
-    or run <code>cargo xtask lab</code> in a checkout.";
+    <p>It was built with <code>--no-default-features</code>, or it is a debug build between releases. For a debug \
+    build, run <code>cargo xtask page</code> and reload. Otherwise, install it with its default features.";
 
 /// Builds the HTTP response for the static file at the URL `path`, where `/` means `index.html`. Sends a
 /// precompressed copy if the `request` headers accept it.
@@ -28,18 +28,20 @@ pub(super) fn respond(files: Files, path: &str, request: &HeaderMap) -> Response
         "" => "index.html",
         name => name,
     };
-    let Some(file) = files(name) else {
-        return match name {
-            "index.html" => (StatusCode::SERVICE_UNAVAILABLE, Html(MISSING)).into_response(),
-            _ => (StatusCode::NOT_FOUND, format!("not found: {path}\n")).into_response(),
-        };
-    };
     let accepted = request.get(header::ACCEPT_ENCODING).and_then(|accepted| accepted.to_str().ok()).unwrap_or_default();
     let mut usable = CODINGS.into_iter().filter(|(coding, _)| accepts(accepted, coding));
     let (coding, copy) =
         usable.find_map(|(coding, ending)| Some((coding, files(&format!("{name}.{ending}"))?))).unzip();
 
-    let mut response = copy.unwrap_or(file).into_response();
+    // The binary has to inflate the original, so it is only asked for when no copy will do.
+    let Some(file) = copy.or_else(|| files(name)) else {
+        return match name {
+            "index.html" => (StatusCode::SERVICE_UNAVAILABLE, Html(MISSING)).into_response(),
+            _ => (StatusCode::NOT_FOUND, format!("not found: {path}\n")).into_response(),
+        };
+    };
+
+    let mut response = file.into_response();
     let headers = response.headers_mut();
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
     if let Some(coding) = coding {
