@@ -25,13 +25,19 @@ pub(crate) const RUSTDOC_LINTS: &str = "-Dwarnings -Arustdoc::private_intra_doc_
 /// Returns the command that builds the workspace with the `checked` profile. It also builds an example, which enables
 /// the same dependency features as tests do, so that `cargo test` need not recompile the core crates.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
-    as_from_a_shell(cmd!(sh, "cargo build --profile checked {HOST...} --example schemas"))
+    as_from_a_shell(cmd!(sh, "cargo build --profile checked {HOST...} --example schemas")).envs([page()])
 }
 
 /// Returns the `cargo test` command for the workspace's `checked` profile. It passes `--no-fail-fast`, so that one run
 /// reports all failures.
 pub fn test_checked(sh: &Shell) -> Cmd<'_> {
-    with_unoptimized_tests(as_from_a_shell(cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}")))
+    let test = as_from_a_shell(cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}"));
+    with_unoptimized_tests(test.envs([page()]))
+}
+
+/// Returns plain `cargo test`, which shares its build with that command in a shell.
+pub(crate) fn test_plain(sh: &Shell) -> Cmd<'_> {
+    as_from_a_shell(cmd!(sh, "cargo test"))
 }
 
 /// Makes the command `cargo` compile test executables without optimization, whatever its profile.
@@ -46,7 +52,7 @@ fn as_from_a_shell(cargo: Cmd<'_>) -> Cmd<'_> {
     let own = names.filter(|name| {
         name.to_str().is_some_and(|it| it.starts_with("CARGO_PKG_") || it.starts_with("CARGO_MANIFEST_"))
     });
-    own.fold(cargo, Cmd::env_remove).envs([page()]).quiet()
+    own.fold(cargo, Cmd::env_remove).quiet()
 }
 
 /// Returns the `cargo doc` command that builds the documentation of the workspace's libraries, and fails on a

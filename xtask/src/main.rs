@@ -75,6 +75,7 @@ cargo xtask test --full [--record]             run every stage with every mutati
 cargo xtask test STAGE... [--full [--record]]  run only the named stages
 cargo xtask test --take-ports ...              occupy the default ports during any of these, as CI does
 cargo xtask pictures [--rewrite]               compare the page with its reference screenshots, or replace them
+cargo xtask pictures --manual                  take all of the manual's pictures again, into docs/pictures
 cargo xtask animation                          record the map into docs/pictures/map.png, the README's animation
 cargo xtask tools                              install missing tools
 cargo xtask tidy                               run only the file and architecture checks

@@ -23,7 +23,7 @@ use std::time::Instant;
 
 use anyhow::{Result, bail, ensure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use xshell::{Shell, cmd};
+use xshell::Shell;
 use xtask_page::page::{self, Profile};
 
 use self::{
@@ -306,16 +306,19 @@ fn complete<T>(result: Result<T>) -> Result<Vec<Skip>> {
     result.map(|_| Vec::new())
 }
 
-/// Runs `cargo xtask pictures`, which compares screenshots of the web page with the reference pictures, or replaces
-/// those pictures with `--rewrite`. It is not part of `cargo xtask test`, because the screenshots depend on the
-/// machine's fonts.
+/// Runs `cargo xtask pictures`, which compares screenshots of the web page with the reference pictures. `--rewrite`
+/// replaces those, and `--manual` replaces the manual's pictures. It is not part of `cargo xtask test`, because the
+/// screenshots depend on the machine's fonts.
 pub fn pictures(args: &[String]) -> Result<()> {
-    let mode = match args {
-        [] => "compare",
-        [flag] if flag == "--rewrite" => "rewrite",
-        _ => bail!("pictures takes only --rewrite"),
-    };
-    take_pictures("screens_match", ("PICTURES", mode))
+    match Vec::from_iter(args.iter().map(String::as_str))[..] {
+        [] => take_pictures("screens_match", ("PICTURES", "compare")),
+        ["--rewrite"] => take_pictures("screens_match", ("PICTURES", "rewrite")),
+        ["--manual"] => {
+            take_pictures("manual::", ("MANUAL_PICTURES", &crate::root().join("docs/pictures").to_string_lossy()))?;
+            animation()
+        }
+        _ => bail!("pictures takes only --rewrite or --manual"),
+    }
 }
 
 /// Runs `cargo xtask animation`, which records a failover on the map as the animated picture for the README.
@@ -324,13 +327,13 @@ pub fn animation() -> Result<()> {
 }
 
 /// Runs the tests in `native/tests/pictures` whose names match `filter`, with the environment variable `variable` set
-/// to `value`. The tests use a debug binary to serve the web page in `target/page`, so no release build is needed.
+/// to `value`. The debug binary of plain `cargo test` serves the web page, so no release build is needed.
 fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     tools::ensure_common()?;
     let sh = tools::shell()?;
     page::build(&sh, Profile::Quick)?;
-    let test = cmd!(sh, "cargo test").args(cargo::HOST).args(["--test", "pictures", "--", "--nocapture", filter]);
-    Ok(test.env(variable, value).quiet().run()?)
+    let test = cargo::test_plain(&sh).args(["--test", "pictures", "--", "--nocapture", filter]);
+    Ok(test.env(variable, value).run()?)
 }
 
 #[cfg(test)]

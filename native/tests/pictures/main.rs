@@ -1,6 +1,6 @@
-//! Screens compared with those taken before a change, and the README's animation.
+//! Screens compared with those taken before a change, and the manual's pictures.
 //!
-//! `cargo xtask pictures [--rewrite]` and `cargo xtask animation` run these. They are not part of `cargo xtask test`, because
+//! `cargo xtask pictures [--rewrite | --manual]` runs these. They are not part of `cargo xtask test`, because
 //! text is drawn with the machine's fonts (`docs/develop/testing.md`).
 
 #[path = "../browser/page.rs"]
@@ -11,6 +11,7 @@ mod page;
 mod server;
 
 mod animation;
+mod manual;
 mod palette;
 
 use std::{fs::File, path::Path};

@@ -262,10 +262,9 @@ pub(super) fn trunk(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(skips)
 }
 
-/// Runs plain `cargo test` and `cargo run` as a reader of the README does. CI runs those tests on its optimized build.
+/// Runs plain `cargo test`, without optimization. CI runs those tests on its optimized build.
 pub(super) fn plain(sh: &Shell) -> Result<Vec<Skip>> {
-    cargo::low_priority(sh).arg("test").run()?;
-    cargo::low_priority(sh).args(["run", "--", "--version"]).run()?;
+    cargo::test_plain(sh).run()?;
     Ok(Vec::new())
 }
 
