@@ -28,6 +28,7 @@ mod lint;
 #[cfg(feature = "comparisons")]
 mod monitoring;
 mod mutations;
+mod notices;
 mod peer;
 #[cfg(feature = "comparisons")]
 mod peers;
@@ -61,6 +62,7 @@ use xtask_page::{root, target};
 const HELP: &str = "\
 cargo xtask lab [--build] [--check] [--http HOST:PORT]   serve the page; a reload shows your edits (--build: compile even if the committed module matches)
 cargo xtask module [--verify]                  write a release's module to web/module, or check that it matches the sources
+cargo xtask notices                            write the licences of the shipped crates to web/module/LICENSES.txt, after a change to Cargo.lock
 cargo xtask up [ARGS]                          build, then start a real cluster with `kafka-lab up ARGS`
 cargo xtask page                               build only the page, into target/page, and check its size
 cargo xtask dist [--site] [--archive] [--wheel] [--image] [--url URL]   write these to target/dist, or else all four (--url: the site's address)
@@ -118,6 +120,7 @@ fn run() -> Result<()> {
         Some("lab") if rest.iter().any(|arg| arg == "--check") => lab::check(rest),
         Some("up") => lab::up(rest),
         Some("dist") => dist::dist(rest),
+        Some("notices") => notices::notices(),
         Some("site") => site::site(rest),
         Some("test") => test::test(rest),
         Some("pictures") => test::pictures(rest),

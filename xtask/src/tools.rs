@@ -233,7 +233,7 @@ fn conda_install(sh: &Shell, name: &str) -> Result<()> {
 
 /// Runs `cargo install` with `args`, installing into this project's own tool directory. It first tries with `--locked`.
 /// If that fails, for example because a registry mirror lacks a pinned dependency, it retries without.
-fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
+pub(crate) fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     let home = home();
     let built = crate::root().join("target/tools");
     // The tool runs for seconds but takes minutes to compile, so skip optimization.
