@@ -3,10 +3,12 @@
 
 ARG BASE=docker.io/library/debian:bookworm-slim
 
-# This stage provides the binary. A checkout compiles it, and the context that `cargo xtask dist` writes copies it.
+# This stage provides the binary and its third-party notices. A checkout builds them, and the context that
+# `cargo xtask dist` writes copies them.
 FROM docker.io/library/rust:1.95-bookworm AS build
 COPY . /source
 RUN cargo install --locked --path /source/native --profile dist --root /usr/local
+RUN cat /source/static/challenge/LICENSES.txt /source/web/module/LICENSES.txt >/LICENSES.txt
 
 FROM $BASE
 # Many health checks run `nc -z localhost 9092`.
@@ -15,6 +17,7 @@ COPY --from=build /usr/local/bin/kafka-lab /usr/local/bin/kafka-lab
 # The public authorities, for an identity provider that uses HTTPS.
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY LICENSE /usr/local/share/doc/kafka-lab/LICENSE
+COPY --from=build /LICENSES.txt /usr/local/share/doc/kafka-lab/LICENSES.txt
 COPY container /usr/local/share/container
 # The same user id and directories as the apache/kafka image, so that its compose files work.
 RUN useradd --uid 1000 --create-home appuser \

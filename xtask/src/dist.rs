@@ -91,7 +91,7 @@ fn write_packages(sh: &Shell, binary: &Path, options: &Options) -> Result<Vec<(P
     for &package in &options.packages {
         let path = match package {
             Package::Archive => archive::write(sh, binary, &platform.triple(), &output)?,
-            Package::Wheel => wheel::write(&bytes, platform, &output)?,
+            Package::Wheel => wheel::write(sh, &bytes, platform, &output)?,
             Package::Image if platform.is_linux() => image::write(sh, binary, platform, &output)?,
             Package::Image => {
                 ensure!(options.packages.len() > 1, "the image needs a binary for Linux. Name one with --binary.");

@@ -1,4 +1,4 @@
-//! Writes the archive: the binary with its licence, shell completions and manual pages.
+//! Writes the archive: the binary with its licences, shell completions and manual pages.
 
 use std::path::{Path, PathBuf};
 
@@ -6,6 +6,7 @@ use anyhow::Result;
 use xshell::{Shell, cmd};
 
 use super::{DESCRIPTION, VERSION};
+use crate::notices;
 
 /// Each shell that gets a completion script, with the file name that it expects.
 const COMPLETIONS: [(&str, &str); 3] = [("bash", "kafka-lab.bash"), ("zsh", "_kafka-lab"), ("fish", "kafka-lab.fish")];
@@ -23,6 +24,7 @@ pub(crate) fn write(sh: &Shell, binary: &Path, triple: &str, output: &Path) -> R
 
     sh.copy_file(binary, contents.join("kafka-lab"))?;
     sh.copy_file("LICENSE", &contents)?;
+    sh.write_file(contents.join(notices::FILE), notices::text(sh)?)?;
     sh.write_file(contents.join("README.md"), format!("# Kafka Lab {VERSION}\n\n{DESCRIPTION}\n{INSTALLATION}"))?;
     for (shell, file) in COMPLETIONS {
         let script = cmd!(sh, "{binary} completions {shell}").quiet().output()?.stdout;

@@ -12,7 +12,7 @@ use xshell::{Cmd, Shell, cmd};
 use super::options::{Options, Package};
 use crate::{
     bench::cluster::LabCluster,
-    lab, peer,
+    lab, notices, peer,
     tools::{self, print_status},
 };
 
@@ -81,7 +81,8 @@ fn require(tool: &str, installer: &str) -> Result<PathBuf> {
 
 fn archive(sh: &Shell, archive: &Path) -> Result<()> {
     cmd!(sh, "tar -xzf {archive} --strip-components=1").quiet().run()?;
-    for file in ["LICENSE", "completions/_kafka-lab", "man/man1/kafka-lab.1", "man/man1/kafka-lab-dev.1"] {
+    for file in ["LICENSE", notices::FILE, "completions/_kafka-lab", "man/man1/kafka-lab.1", "man/man1/kafka-lab-dev.1"]
+    {
         ensure!(sh.path_exists(file), "the archive lacks {file}");
     }
 

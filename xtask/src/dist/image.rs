@@ -6,6 +6,7 @@ use anyhow::{Context, Result};
 use xshell::{Shell, cmd};
 
 use super::{VERSION, platform::Platform};
+use crate::notices;
 
 /// Replaces the stage that compiles the binary, and provides the same files.
 const PREBUILT_STAGE: &str = "\
@@ -14,6 +15,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
 ARG TARGETARCH
 COPY $TARGETARCH/kafka-lab /usr/local/bin/kafka-lab
 RUN chmod 755 /usr/local/bin/kafka-lab
+COPY LICENSES.txt /LICENSES.txt
 ";
 
 /// Writes the context into the directory `output`, and returns its path. A binary for another architecture stays in
@@ -25,6 +27,7 @@ pub(crate) fn write(sh: &Shell, binary: &Path, platform: Platform, output: &Path
     sh.write_file(context.join("Containerfile"), with_prebuilt_stage(&sh.read_file("Containerfile")?)?)?;
 
     sh.copy_file("LICENSE", &context)?;
+    sh.write_file(context.join(notices::FILE), notices::text(sh)?)?;
     sh.remove_path(context.join("container"))?;
     cmd!(sh, "cp -R container {context}").quiet().run()?;
     Ok(context)
@@ -53,7 +56,7 @@ mod tests {
             context = write(&sh, Path::new("README.md"), platform, output.path()).unwrap();
         }
 
-        for file in ["amd64/kafka-lab", "arm64/kafka-lab", "container/confluent/run", "LICENSE"] {
+        for file in ["amd64/kafka-lab", "arm64/kafka-lab", "container/confluent/run", "LICENSE", notices::FILE] {
             assert!(context.join(file).is_file(), "{file}");
         }
         let containerfile = sh.read_file(context.join("Containerfile")).unwrap();

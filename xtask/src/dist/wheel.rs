@@ -9,22 +9,26 @@ use std::{
 use anyhow::{Result, ensure};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use sha2::{Digest, Sha256};
+use xshell::Shell;
 use zip::{ZipWriter, write::SimpleFileOptions};
 
 use super::{DESCRIPTION, VERSION, platform::Platform};
+use crate::notices;
 
 const LICENSE: &str = include_str!("../../../LICENSE");
 
 /// Writes the wheel into the directory `output`, and returns its path.
-pub(crate) fn write(binary: &[u8], platform: Platform, output: &Path) -> Result<PathBuf> {
+pub(crate) fn write(sh: &Shell, binary: &[u8], platform: Platform, output: &Path) -> Result<PathBuf> {
     ensure!(!VERSION.contains('-'), "a wheel cannot have the version {VERSION}. Use MAJOR.MINOR.PATCH.");
     let name = format!("kafka_lab-{VERSION}");
     let tags = platform.wheel_tags();
-    let metadata = package_metadata();
+    let notices = notices::text(sh)?;
+    let metadata = package_metadata(&notices);
     let wheel = wheel_metadata(&tags);
     let files = [
         (format!("{name}.data/scripts/kafka-lab"), binary, 0o755),
         (format!("{name}.dist-info/licenses/LICENSE"), LICENSE.as_bytes(), 0o644),
+        (format!("{name}.dist-info/licenses/{}", notices::FILE), notices.as_bytes(), 0o644),
         (format!("{name}.dist-info/METADATA"), metadata.as_bytes(), 0o644),
         (format!("{name}.dist-info/WHEEL"), wheel.as_bytes(), 0o644),
     ];
@@ -45,8 +49,9 @@ pub(crate) fn write(binary: &[u8], platform: Platform, output: &Path) -> Result<
     Ok(path)
 }
 
-fn package_metadata() -> String {
-    let license = env!("CARGO_PKG_LICENSE");
+fn package_metadata(notices: &str) -> String {
+    let license = notices::license_expression(notices);
+    let notices_file = notices::FILE;
     let source = match std::env::var("KAFKA_LAB_REPOSITORY") {
         Ok(url) if !url.is_empty() => format!("Project-URL: Source, {url}\n"),
         _ => String::new(),
@@ -58,6 +63,7 @@ fn package_metadata() -> String {
          Summary: A Kafka-compatible cluster, simulator and course in one binary\n\
          License-Expression: {license}\n\
          License-File: LICENSE\n\
+         License-File: {notices_file}\n\
          {source}\
          Description-Content-Type: text/markdown\n\
          \n\
@@ -75,13 +81,32 @@ mod tests {
     use super::*;
     use crate::dist::platform::{Processor, System};
 
+    const PLATFORM: Platform = Platform { processor: Processor::X86_64, system: System::StaticMusl };
+
+    fn read(wheel: &Path, file: &str) -> String {
+        let mut zip = zip::ZipArchive::new(File::open(wheel).unwrap()).unwrap();
+        std::io::read_to_string(zip.by_name(file).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn a_wheel_declares_and_contains_the_third_party_licences() {
+        let output = tempfile::tempdir().unwrap();
+        let wheel = write(&crate::tools::shell().unwrap(), b"abc", PLATFORM, output.path()).unwrap();
+
+        let metadata = read(&wheel, &format!("kafka_lab-{VERSION}.dist-info/METADATA"));
+        assert!(metadata.contains("License-Expression: Apache-2.0 AND BSD-2-Clause AND "), "{metadata}");
+        assert!(metadata.contains("License-File: LICENSES.txt\n"));
+
+        let notices = read(&wheel, &format!("kafka_lab-{VERSION}.dist-info/licenses/LICENSES.txt"));
+        assert!(notices.contains("@codemirror/view") && notices.contains("Crate: ring "));
+    }
+
     #[test]
     fn a_wheel_records_every_file_and_has_an_executable() {
         let output = tempfile::tempdir().unwrap();
-        let platform = Platform { processor: Processor::X86_64, system: System::StaticMusl };
         let name = format!("kafka_lab-{VERSION}");
 
-        let path = write(b"abc", platform, output.path()).unwrap();
+        let path = write(&crate::tools::shell().unwrap(), b"abc", PLATFORM, output.path()).unwrap();
         assert!(path.ends_with(format!("{name}-py3-none-manylinux_2_17_x86_64.musllinux_1_1_x86_64.whl")));
 
         let mut zip = zip::ZipArchive::new(File::open(path).unwrap()).unwrap();

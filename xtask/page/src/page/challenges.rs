@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::{hashed_name, json_element, read};
+use crate::module::committed;
 
 /// The self-contained modules in `static/challenge`, which the page imports on demand.
 const SCRIPTS: [&str; 2] = ["editor.js", "runtime.js"];
@@ -71,6 +72,23 @@ fn write_scripts(folder: &Path, names: &mut Map<String, Value>) -> Result<()> {
         std::fs::write(folder.join(&file), text)?;
         names.insert(format!("challenge/{script}"), file.into());
     }
-    // The scripts refer to their libraries' licences by this name.
-    Ok(std::fs::write(folder.join(LICENSES), read(&directory.join(LICENSES))?)?)
+
+    // The scripts and the application refer to the third-party notices by this name.
+    let scripts = read(&directory.join(LICENSES))?;
+    let crates = read(&committed::directory().join(LICENSES))?;
+    Ok(std::fs::write(folder.join(LICENSES), format!("{scripts}\n{crates}"))?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_page_has_the_notices_of_its_scripts_and_its_crates() {
+        let page = tempfile::tempdir().unwrap();
+        write_scripts(page.path(), &mut Map::new()).unwrap();
+
+        let notices = read(&page.path().join(LICENSES)).unwrap();
+        assert!(notices.contains("@codemirror/view") && notices.contains("Crate: plotters "));
+    }
 }
