@@ -17,13 +17,20 @@ use crate::notices;
 
 const LICENSE: &str = include_str!("../../../LICENSE");
 
+/// The environment variable that renames the Python project, for a package index that rejects the default name. The
+/// command is `kafka-lab` under any name.
+const NAME_VARIABLE: &str = "KAFKA_LAB_WHEEL_NAME";
+const DEFAULT_NAME: &str = "kafka-lab";
+
 /// Writes the wheel into the directory `output`, and returns its path.
 pub(crate) fn write(sh: &Shell, binary: &[u8], platform: Platform, output: &Path) -> Result<PathBuf> {
     ensure!(!VERSION.contains('-'), "a wheel cannot have the version {VERSION}. Use MAJOR.MINOR.PATCH.");
-    let name = format!("kafka_lab-{VERSION}");
+    let project = project_name(sh)?;
+    let name = format!("{}-{VERSION}", file_stem(&project));
+
     let tags = platform.wheel_tags();
     let notices = notices::text(sh)?;
-    let metadata = package_metadata(&notices);
+    let metadata = package_metadata(&project, &notices);
     let wheel = wheel_metadata(&tags);
     let files = [
         (format!("{name}.data/scripts/kafka-lab"), binary, 0o755),
@@ -49,7 +56,28 @@ pub(crate) fn write(sh: &Shell, binary: &[u8], platform: Platform, output: &Path
     Ok(path)
 }
 
-fn package_metadata(notices: &str) -> String {
+fn project_name(sh: &Shell) -> Result<String> {
+    let name = sh.var(NAME_VARIABLE).unwrap_or_default();
+    if name.is_empty() {
+        return Ok(DEFAULT_NAME.into());
+    }
+
+    let is_alphanumeric = |letter: char| letter.is_ascii_alphanumeric();
+    let has_valid_letters = name.chars().all(|letter| is_alphanumeric(letter) || "-_.".contains(letter));
+    ensure!(
+        has_valid_letters && name.starts_with(is_alphanumeric) && name.ends_with(is_alphanumeric),
+        "{NAME_VARIABLE} is {name:?}, which is not a Python project's name. Use letters and digits, joined by - _ or ."
+    );
+    Ok(name)
+}
+
+/// Returns a project's name in the normalized form that a wheel's file names require.
+fn file_stem(project: &str) -> String {
+    let words = project.split(['-', '_', '.']).filter(|word| !word.is_empty());
+    Vec::from_iter(words).join("_").to_lowercase()
+}
+
+fn package_metadata(project: &str, notices: &str) -> String {
     let license = notices::license_expression(notices);
     let notices_file = notices::FILE;
     let source = match std::env::var("KAFKA_LAB_REPOSITORY") {
@@ -58,7 +86,7 @@ fn package_metadata(notices: &str) -> String {
     };
     format!(
         "Metadata-Version: 2.4\n\
-         Name: kafka-lab\n\
+         Name: {project}\n\
          Version: {VERSION}\n\
          Summary: A Kafka-compatible cluster, simulator and course in one binary\n\
          License-Expression: {license}\n\
@@ -99,6 +127,22 @@ mod tests {
 
         let notices = read(&wheel, &format!("kafka_lab-{VERSION}.dist-info/licenses/LICENSES.txt"));
         assert!(notices.contains("@codemirror/view") && notices.contains("Crate: ring "));
+    }
+
+    #[test]
+    fn a_variable_renames_the_project_but_not_the_command() {
+        let sh = crate::tools::shell().unwrap();
+        let output = tempfile::tempdir().unwrap();
+        sh.set_var(NAME_VARIABLE, "My.-Lab");
+        let wheel = write(&sh, b"abc", PLATFORM, output.path()).unwrap();
+
+        assert!(read(&wheel, &format!("my_lab-{VERSION}.dist-info/METADATA")).contains("\nName: My.-Lab\n"));
+        assert_eq!(read(&wheel, &format!("my_lab-{VERSION}.data/scripts/kafka-lab")), "abc");
+
+        for name in ["my lab", "-lab", "lab.", "a/b"] {
+            sh.set_var(NAME_VARIABLE, name);
+            assert!(project_name(&sh).unwrap_err().to_string().contains(NAME_VARIABLE), "{name}");
+        }
     }
 
     #[test]
