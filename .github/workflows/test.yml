@@ -1,25 +1,67 @@
-# Runs the README's commands on Linux and macOS.
+# Runs CI on Linux and the README's commands on macOS. On main, it deploys the site once the tests pass on Linux.
 name: Test
 
 on:
   push:
     branches: [main]
   pull_request:
-  workflow_call:
+  workflow_dispatch:
 
 permissions:
   contents: read
 
+# One run at a time for a branch, so that an older commit's site cannot replace a newer one's.
+concurrency:
+  group: test-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
 jobs:
-  test:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [ubuntu-24.04, macos-15]
-    runs-on: ${{ matrix.os }}
+  linux:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    # xtask installs Debian's packages, and only as root. Ubuntu has Chromium and Firefox only as snaps.
+    container:
+      image: rust:1.95-bookworm
+      # The tests create namespaces, and wait for killed processes to be reaped. The browsers need shared memory.
+      options: --privileged --init --shm-size 2g
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Let root use the runner's checkout
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/rust
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
+      # Debian's Go and Node.js are too old, and it has no geckodriver.
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 20
+          package-manager-cache: false
+      - run: cargo install --locked --debug geckodriver
+      # Firefox does not start as root in another user's home directory.
+      - run: HOME=/root .ci/run
+
+  macos:
+    runs-on: macos-15
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
       - uses: ./.github/actions/rust
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: cargo xtask lab --check
-      - run: cargo xtask test
+      - run: cargo test
+
+  site:
+    if: github.ref == 'refs/heads/main'
+    needs: linux
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    uses: ./.github/workflows/site.yml
