@@ -1,7 +1,8 @@
 //! `cargo xtask librdkafka`: runs the broker tests of librdkafka's test suite one by one on three Kafka Lab nodes, or
 //! on Apache Kafka with `--kafka`. `xtask/librdkafka-tests.txt` lists the expected results. The command fails if a test listed
 //! as passing fails. With `--consumer-protocol`, the tests' consumers use the consumer protocol (KIP-848).
-//! `--full` turns off the suite's quick mode, which omits many of the cases for groups.
+//! `--full` turns off the suite's quick mode, which omits many of the cases for groups. `--record` writes the lab's
+//! results to `docs/results`.
 //!
 //! The command omits tests that use librdkafka's mock broker, manual tests, and tests of share groups (KIP-932).
 
@@ -21,6 +22,7 @@ use crate::{
     bench::cluster::{LabCluster, wait_port},
     lab,
     peer::{self, Peer},
+    results::{self, Origin},
     tools::print_status,
 };
 
@@ -34,22 +36,27 @@ const FULL_LIMIT: Duration = Duration::from_secs(1800);
 pub fn librdkafka(args: &[String]) -> Result<()> {
     let (mut kafka, mut consumer_protocol, mut full) = (false, false, false);
     let (mut only, mut given) = (Vec::new(), None);
+    let mut origin = None;
     let mut args = args.iter();
     while let Some(arg) = args.next() {
         match arg.as_str() {
             "--kafka" => kafka = true,
             "--consumer-protocol" => consumer_protocol = true,
             "--full" => full = true,
+            "--record" => origin = Some(Origin::now()?),
             "--binary" => given = Some(args.next().context("--binary needs a path")?.into()),
             number if number.len() == 4 && number.bytes().all(|b| b.is_ascii_digit()) => only.push(number.to_owned()),
             other => {
                 bail!(
-                    "unknown argument {other}; librdkafka takes --kafka, --consumer-protocol, --full, --binary PATH and \
-                     test numbers such as 0012"
+                    "unknown argument {other}; librdkafka takes --kafka, --consumer-protocol, --full, --record, \
+                     --binary PATH and test numbers such as 0012"
                 )
             }
         }
     }
+    let is_default = !kafka && !consumer_protocol && !full && only.is_empty();
+    ensure!(origin.is_none() || is_default, "--record is for the default run on the lab, and takes only --binary");
+
     let mut suite = source::prepare()?;
     (suite.consumer_protocol, suite.full) = (consumer_protocol, full);
     let known = known()?;
@@ -59,6 +66,7 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
         given => given,
     };
     let mut worse = Vec::new();
+    let mut all = Outcomes::new();
     for scenario in Scenario::ALL {
         let tests: Vec<_> = suite.tests(scenario).filter(|t| only.is_empty() || only.contains(&t.number())).collect();
         if tests.is_empty() {
@@ -75,6 +83,11 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
                 worse.push(format!("{test}: {outcome}"));
             }
         }
+        all.extend(outcomes);
+    }
+
+    if let Some(origin) = origin {
+        origin.record("librdkafka", "librdkafka's test suite", "librdkafka --record", &summary(&all))?;
     }
     ensure!(
         worse.is_empty(),
@@ -85,6 +98,19 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
 }
 
 type Outcomes = BTreeMap<String, Outcome>;
+
+/// Returns the number of tests that passed, and a table of the others.
+fn summary(outcomes: &Outcomes) -> String {
+    let others = outcomes.iter().filter(|(_, outcome)| **outcome != Outcome::Passed);
+    let rows = Vec::from_iter(others.map(|(test, outcome)| vec![format!("`{test}`"), outcome.to_string()]));
+
+    let passed = outcomes.len() - rows.len();
+    format!(
+        "{passed} of {} tests pass. [The expected results](../../xtask/librdkafka-tests.txt) explain the others.\n\n{}",
+        outcomes.len(),
+        results::table(&["Test", "Outcome"], rows)
+    )
+}
 
 fn on_ours(binary: &Path, suite: &Suite, scenario: Scenario, tests: &[suite::Test]) -> Result<Outcomes> {
     let nodes = LabCluster::up_with(binary, NODES, &config(scenario))?;

@@ -33,7 +33,10 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 
 use self::{cluster::Cluster, libraries::Availability};
-use crate::{interrupt, lab, peer};
+use crate::{
+    interrupt, lab, peer,
+    results::{self, Origin},
+};
 
 const HELP: &str = "\
 cargo xtask peers [OPTIONS]
@@ -46,6 +49,7 @@ cargo xtask peers [OPTIONS]
   --security      only test TLS and SASL, which runs on kafka-lab alone
   --schema-registry   only test the Avro, Protobuf and JSON Schema serializers
   --strict        also fail if a library cannot be installed
+  --record        run every test with --strict, and write the outcome to docs/results
   --binary PATH   use this kafka-lab binary instead of building one";
 
 #[derive(Default)]
@@ -58,6 +62,7 @@ struct Options {
     security: bool,
     registry: bool,
     strict: bool,
+    record: Option<Origin>,
     binary: Option<PathBuf>,
 }
 
@@ -76,11 +81,19 @@ impl Options {
                 "--security" => options.security = true,
                 "--schema-registry" => options.registry = true,
                 "--strict" => options.strict = true,
+                "--record" => options.record = Some(Origin::now()?),
                 "--binary" => options.binary = Some(value()?.into()),
                 other => bail!("unknown option {other}\n{HELP}"),
             }
         }
-        if !(options.tables || options.group || options.consumer_protocol || options.security || options.registry) {
+
+        let has_part =
+            options.tables || options.group || options.consumer_protocol || options.security || options.registry;
+        if options.record.is_some() {
+            ensure!(!has_part && options.only.is_empty(), "--record replaces all results, so it cannot select tests");
+            options.strict = true;
+        }
+        if !has_part {
             (options.tables, options.group, options.consumer_protocol) = (true, true, true);
             (options.security, options.registry) = (true, true);
         }
@@ -93,27 +106,40 @@ impl Options {
 pub fn peers(args: &[String]) -> Result<()> {
     let options = Options::read(args)?;
     let binary = options.binary.clone().map_or_else(|| lab::build_for_clients(lab::Build::Checked), Ok)?;
-    let mut wrong = Vec::new();
+
+    let mut libraries = String::new();
+    let mut parts = Vec::new();
     if options.tables {
-        wrong.extend(tables(&options, &binary)?);
+        parts.push(("Each library alone", tables(&options, &binary, &mut libraries)?));
     }
     if options.group {
-        wrong.extend(one_group(&options, &binary)?);
+        parts.push(("Several libraries in a classic group", one_group(&options, &binary)?));
     }
     if options.consumer_protocol {
-        wrong.extend(consumer_protocol::run(options.kafka, &binary)?);
+        parts.push(("Several libraries in a consumer group", consumer_protocol::run(options.kafka, &binary)?));
     }
     if options.security {
-        wrong.extend(security::run(&options.only, options.strict, &binary)?);
+        parts.push(("TLS and SASL, on the lab alone", security::run(&options.only, options.strict, &binary)?));
     }
     if options.registry {
-        wrong.extend(registry::run(&options.only, options.kafka, options.strict, &binary)?);
+        parts.push(("Schema Registry", registry::run(&options.only, options.kafka, options.strict, &binary)?));
     }
+
+    if let Some(origin) = &options.record {
+        let outcome = |wrong: &[String]| if wrong.is_empty() { "passed".into() } else { wrong.join("; ") };
+        let rows = parts.iter().map(|(name, wrong)| vec![(*name).into(), table::one_line(&outcome(wrong))]);
+        let body = format!("{}\n{libraries}", results::table(&["Test", "Outcome"], rows));
+        let command = if options.kafka { "peers --kafka --record" } else { "peers --record" };
+        origin.record("peers", "Client libraries", command, &body)?;
+    }
+
+    let wrong = Vec::from_iter(parts.into_iter().flat_map(|(_, wrong)| wrong));
     ensure!(wrong.is_empty(), "client library checks failed:\n  {}", wrong.join("\n  "));
     Ok(())
 }
 
-fn tables(options: &Options, binary: &Path) -> Result<Vec<String>> {
+/// Tests each library alone, and returns the failures. Writes each library's totals to `summary`.
+fn tables(options: &Options, binary: &Path, summary: &mut String) -> Result<Vec<String>> {
     let libraries = libraries::prepare(&options.only);
     ensure!(!libraries.is_empty(), "no library matches {}", options.only.join(" or "));
     let mut wrong = Vec::new();
@@ -134,6 +160,7 @@ fn tables(options: &Options, binary: &Path) -> Result<Vec<String>> {
     let against = if options.kafka { format!(", then on Apache Kafka {}", peer::VERSION) } else { String::new() };
     println!("\nEach cell shows the result on kafka-lab{against}; `-` means that the library lacks the feature.");
     wrong.extend(table::print(&libraries, &ours, theirs.as_ref()));
+    *summary = table::summary(&ours, theirs.as_ref());
     Ok(wrong)
 }
 

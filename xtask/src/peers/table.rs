@@ -258,6 +258,21 @@ pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<
     wrong
 }
 
+/// Returns a Markdown table with each library's numbers of passed, unsupported and failed cases.
+pub(super) fn summary(ours: &Rows, theirs: Option<&Rows>) -> String {
+    let totals = |row: Option<&Row>| {
+        let Some(row) = row else { return "not run".into() };
+        let count = |word| row.cells.values().filter(|cell| cell.word() == word).count();
+        let [passed, failed, unsupported] = ["ok", "FAIL", "-"].map(count);
+        format!("{passed} pass, {failed} fail, {unsupported} lack the feature")
+    };
+
+    let rows = ours.iter().map(|(name, row)| {
+        vec![format!("{name} {}", row.version), totals(Some(row)), totals(theirs.and_then(|rows| rows.get(name)))]
+    });
+    crate::results::table(&["Library", "Cases on the lab", "Cases on Apache Kafka"], rows)
+}
+
 /// Prints the footnotes that explain failed and unsupported steps under a results table, one line per distinct reason.
 /// Each note is (label naming the library and step, cluster name, reason).
 fn print_notes(notes: &[(String, &str, String)]) {
