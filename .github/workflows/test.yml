@@ -32,7 +32,7 @@ jobs:
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
-      # Debian's Go and Node.js are too old, and it has no geckodriver.
+      # Debian's Go and Node.js are too old, and it has neither geckodriver nor Trunk.
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version: "1.26"
@@ -41,7 +41,7 @@ jobs:
         with:
           node-version: 20
           package-manager-cache: false
-      - run: cargo install --locked --debug geckodriver
+      - run: cargo install --locked --debug geckodriver trunk
       # Firefox does not start as root in another user's home directory.
       - run: HOME=/root .ci/run
 
