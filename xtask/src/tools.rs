@@ -111,7 +111,8 @@ pub fn ensure_wasm_test_runner() -> Result<()> {
     let (sh, bindgen) = (&shell()?, locked_version("wasm-bindgen")?);
     if !version_is(sh, "wasm-bindgen", &bindgen) {
         print_status("installing wasm-bindgen-cli");
-        cargo_install(sh, &["wasm-bindgen-cli", "--version", &bindgen])?;
+        // Its default feature is TLS for remote browsers, whose C library would be most of the build.
+        cargo_install(sh, &["wasm-bindgen-cli", "--version", &bindgen, "--no-default-features"])?;
     }
     Ok(())
 }
