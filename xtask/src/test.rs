@@ -19,7 +19,7 @@ mod stages;
 mod summary;
 mod trunk;
 
-use std::time::Instant;
+use std::{sync::Mutex, time::Instant};
 
 use anyhow::{Result, bail, ensure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -58,13 +58,12 @@ const STAGES: &[Stage] = &[
     stage("examples", Full, Foreground, stages::examples),
     stage("challenges", Extended, Foreground, stages::challenges),
     stage("browser", Extended, Foreground, stages::browser),
-    stage("trunk", Extended, Foreground, stages::trunk),
     // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
     stage("lint", Extended, Background, stages::lint),
+    stage("web", Extended, Background, stages::web),
     stage("clippy", Extended, Background, stages::clippy),
     stage("docs", Full, Background, |sh| complete(Ok(cargo::doc(sh).run()?))),
     stage("compat", Extended, Background, |_| complete(compat::check(&Build::Checked.binary()))),
-    stage("web", Extended, Background, stages::web),
     stage("macos", Full, Background, stages::macos),
     // Last in their phase, because they use every core once the foreground stages have ended.
     stage("lessons", Quick, Background, stages::lessons),
@@ -75,6 +74,8 @@ const STAGES: &[Stage] = &[
     // Needs free ports, and the test runner that `web` installs.
     stage("wasm", Extended, Last, stages::wasm),
     stage("lab", Extended, Last, stages::lab),
+    // After the others that use the page, because it prefers the committed module to the compiled one.
+    stage("trunk", Extended, Last, stages::trunk),
     stage("plain", Full, Last, stages::plain),
     stage("module", Full, Last, stages::module),
 ];
@@ -112,7 +113,8 @@ enum Phase {
     /// One at a time, so that their real clusters do not compete for ports. They wait in real time or use one
     /// thread, which leaves CPU cores idle.
     Foreground,
-    /// Beside the foreground stages and at the lowest priority, so these must not depend on timing.
+    /// Beside the foreground stages and at the lowest priority, so these must not depend on timing. Two run at a time,
+    /// because most of them use one core.
     Background,
     /// After all others have finished.
     Last,
@@ -243,10 +245,13 @@ fn names(set: Set) -> Vec<&'static str> {
     STAGES.iter().filter(|stage| stage.set == set).map(|stage| stage.name).collect()
 }
 
+fn has_failure(reports: &[Report]) -> bool {
+    reports.iter().any(|report| report.result.is_err())
+}
+
 impl Run<'_> {
     /// Runs the selected stages, and returns a report for each that ran. After a failure, no further phase starts.
     fn all_phases(mut self) -> Result<Vec<Report>> {
-        let has_failure = |reports: &[Report]| reports.iter().any(|report| report.result.is_err());
         // The first phase needs only Rust, so the other tools are installed meanwhile.
         let (mut reports, tools) = std::thread::scope(|scope| {
             let tools = scope.spawn(|| install_tools(self.options));
@@ -266,21 +271,34 @@ impl Run<'_> {
         Ok(reports)
     }
 
-    /// Runs the selected stages of `phase` in order, and stops after the first failure.
+    /// Starts the selected stages of `phase` in order, and starts none after a failure.
     fn phase(&self, phase: Phase) -> Vec<Report> {
-        let mut reports = Vec::new();
-        for stage in STAGES.iter().filter(|stage| stage.phase == phase && self.options.selects(stage)) {
-            print_status(stage.name);
-            let begun = Instant::now();
-            let mut skips = Vec::new();
-            let result = self.stage(stage, &mut skips);
-            let has_failed = result.is_err();
-            reports.push(Report { name: stage.name, time: begun.elapsed(), skips, result });
-            if has_failed {
-                break;
+        let waiting = Mutex::new(STAGES.iter().filter(|stage| stage.phase == phase && self.options.selects(stage)));
+        let reports = Mutex::new(Vec::new());
+        let next = || {
+            let may_start = !has_failure(&reports.lock().expect("a stage returns its errors"));
+            may_start.then(|| waiting.lock().expect("a stage returns its errors").next()).flatten()
+        };
+
+        std::thread::scope(|scope| {
+            for _ in 0..if phase == Background { 2 } else { 1 } {
+                scope.spawn(|| {
+                    while let Some(stage) = next() {
+                        let report = self.report(stage);
+                        reports.lock().expect("a stage returns its errors").push(report);
+                    }
+                });
             }
-        }
-        reports
+        });
+        reports.into_inner().expect("a stage returns its errors")
+    }
+
+    fn report(&self, stage: &Stage) -> Report {
+        print_status(stage.name);
+        let begun = Instant::now();
+        let mut skips = Vec::new();
+        let result = self.stage(stage, &mut skips);
+        Report { name: stage.name, time: begun.elapsed(), skips, result }
     }
 
     /// Runs one stage, and appends the checks that the stage or its tests skipped to `skips`. In CI, also fails if a

@@ -14,7 +14,9 @@ const JOURNEYS = { ...delivery, ...features };
 
 const [binary, browser, ...named] = process.argv.slice(2);
 // The `browser` stage tests the features in Chromium.
-const names = named.length > 0 ? named : Object.keys(browser === 'chromium' ? delivery : JOURNEYS);
+const usual = Object.keys(browser === 'chromium' ? delivery : JOURNEYS);
+// The `trunk` stage names this one.
+const names = named.length > 0 ? named : usual.filter((name) => name !== 'wholeLesson');
 const unknown = names.find((name) => !(name in JOURNEYS));
 if (unknown) throw new Error(`Unknown journey ${unknown}. Choose from ${Object.keys(JOURNEYS).join(', ')}.`);
 

@@ -25,6 +25,15 @@ const GIT_TEST: &str = "results::tests::a_changed_checkout_has_no_origin";
 /// `cargo test` does not run.
 const ALL_TARGETS: [&str; 2] = ["--all-targets", "--test=*"];
 
+/// The journeys that WebKit runs without `--full`. It compiles the whole module at each load, which makes it slow.
+const WEBKIT_SAMPLE: [&str; 3] = ["lesson", "challengeSolved", "offlineAfterOneDownload"];
+
+/// Makes glibc's allocator keep more freed blocks for each thread. Simulations otherwise spend a quarter of their time in
+/// it. Stages with real nodes leave it alone, because they check memory.
+fn tune_allocator(sh: &Shell) {
+    sh.set_var("GLIBC_TUNABLES", "glibc.malloc.tcache_count=10000:glibc.malloc.mxfast=0:glibc.malloc.hugetlb=1");
+}
+
 fn is_full(sh: &Shell) -> bool {
     sh.var_os(FULL).is_some()
 }
@@ -58,6 +67,7 @@ pub(super) fn module(sh: &Shell) -> Result<Vec<Skip>> {
 
 /// Runs the simulation fuzzer on each family of scenarios, using a binary with debug assertions enabled.
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
+    tune_allocator(sh);
     swarm::stage(sh, is_full(sh))?;
     Ok(Vec::new())
 }
@@ -66,6 +76,7 @@ pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
 pub(super) fn lessons(sh: &Shell) -> Result<Vec<Skip>> {
     let binary = Build::Checked.binary();
     let seeds = if is_full(sh) { "2" } else { "1" };
+    tune_allocator(sh);
     cmd!(sh, "nice -n 19 {binary} lesson check --seeds {seeds} --moments 4").run()?;
     Ok(Vec::new())
 }
@@ -85,6 +96,8 @@ pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     for package in checkout::entries("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
         names.extend(integration_tests(sh, &package)?);
     }
+
+    tune_allocator(sh);
     cargo::test_checked(sh).arg("--lib").args(test_flags(&names)).run()?;
     cargo::test_checked(sh).arg("--doc").run()?;
     // Test the tasks alone, as they were built: with other packages their dependencies would get different features
@@ -231,7 +244,11 @@ pub(super) fn journeys(sh: &Shell) -> Result<Vec<Skip>> {
     let mut skips = Vec::new();
     let mut has_run = false;
     for (browser, programs) in browsers {
-        let run = || Ok(cmd!(sh, "node web/js/journeys/main.js {binary} {browser}").run()?);
+        let is_sampled = browser == "webkit" && !is_full(sh);
+        let names: &[&str] = if is_sampled { &WEBKIT_SAMPLE } else { &[] };
+        skips.extend(is_sampled.then(|| Skip::left_to_full("the other journeys in webkit")));
+
+        let run = || Ok(cmd!(sh, "node web/js/journeys/main.js {binary} {browser} {names...}").run()?);
         has_run |= run_or_skip(&format!("the journeys in {browser}"), programs, &mut skips, run)?;
     }
     Ok(skipped_unless(has_run, skips))
