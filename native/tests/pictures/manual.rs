@@ -14,7 +14,7 @@ use crate::{
     server::{Server, binary, skip},
 };
 
-const SIZE: (u32, u32) = (1366, 700);
+const SIZE: (u32, u32) = (1366, 800);
 const APPLICATIONS_GUIDE: &str = include_str!("../../../docs/learn/applications.md");
 
 /// Returns the directory of the pictures, or reports a skip if they are not to be replaced.
