@@ -16,7 +16,7 @@ use crate::{
 pub(super) fn compile(sh: &Shell, kind: Kind, target: &Path, directory: &Path) -> Result<()> {
     tools::ensure_current_rust(sh)?;
     tools::ensure_target(sh, WASM)?;
-    print_status("compiling the page; a first build takes up to ten minutes on two cores");
+    print_status("compiling the page; a first build takes 10 to 15 minutes on two cores");
 
     let profile = kind.name();
     let build = cmd!(sh, "cargo build --package lab-web --bin lab-web --profile {profile} --target {WASM}");
