@@ -16,7 +16,7 @@ use lab_runtime::{
 
 pub use self::{
     line::{read_action, read_action_in, write_action},
-    nodes::node_named,
+    nodes::{client_names, node_named},
     usage::ACTION_HELP,
     words::split_actions,
 };

@@ -39,8 +39,8 @@ mod what_if;
 mod world;
 
 pub use action::{
-    ACTION_HELP, node_named, parse_action, print_action, read_action, read_action_in, split_actions, unescape,
-    write_action,
+    ACTION_HELP, client_names, node_named, parse_action, print_action, read_action, read_action_in, split_actions,
+    unescape, write_action,
 };
 pub use history::History;
 use lab_runtime::trace::Event;

@@ -98,7 +98,8 @@ pub trait Disk {
         self.read_at(file, position, len)
     }
     /// Whether a search of a log reads by pages. It does, except in the replay of a recording of release 0.6.0 or
-    /// earlier, whose hash covers a read for each index entry.
+    /// earlier, whose hash covers a read for each index entry. In such a replay, the broker also retries all waiting
+    /// requests and timers as often as those releases did, instead of only those that a change affects.
     fn reads_index_pages(&self) -> bool {
         true
     }

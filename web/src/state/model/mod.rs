@@ -30,10 +30,11 @@ pub(crate) use lab_picture::{
 use lab_runtime::{
     trace::Names,
     view::{
-        ApplicationPhase, ApplicationView, ClientView, ClusterView, ConsumerView, GroupState, Headline, NodeState,
-        NodeView, ProcessState, RemoteStorageFault, TransactionPhase,
+        ApplicationPhase, ApplicationView, ClusterView, ConsumerView, GroupState, Headline, NodeState, NodeView,
+        ProcessState, RemoteStorageFault, TransactionPhase,
     },
 };
+pub(crate) use lab_sim::sim::client_names;
 
 pub use self::{
     api::{Family, api_mark, external_end},
@@ -125,13 +126,6 @@ pub(crate) fn lag_of(view: &ClusterView, consumer: &ConsumerView) -> i64 {
         (end.max(it.high_watermark) - it.position).max(0)
     });
     lags.sum()
-}
-
-/// Returns (node id, display name) for each client and each simulated external system, such as a database. A name is
-/// one word, such as `A` or `queue-broker`, so that console commands can use it.
-pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
-    let clients = view.clients.iter().map(ClientView::who).map(|client| (client.id, client.name.to_owned()));
-    clients.chain(view.externals.iter().map(|it| (it.id, it.kind.name().replace(' ', "-")))).collect()
 }
 
 /// Replaces client IDs in a command with their names: `remove-consumer 1102` becomes `remove-consumer B`.
