@@ -2,7 +2,7 @@
 
 use std::{ffi::OsString, os::unix::ffi::OsStrExt};
 
-use clap::error::{ContextKind, ContextValue};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use super::{pair, tool};
 use crate::client::admin::overrides::is_security_key;
@@ -20,6 +20,14 @@ const OPTIONS: [(Option<&str>, &str, &str); 7] = [
 
 /// The commands that run the user's own program, which follows `--`.
 const RUN_PROGRAMS: [&str; 4] = ["dev", "chaos", "challenge", "practice"];
+
+/// The commands that have subcommands where a tool of Kafka has flags: the command's names, and the tool.
+const TOOLS: [(&str, &str); 4] = [
+    ("topics topic", "kafka-topics"),
+    ("groups group", "kafka-consumer-groups"),
+    ("configs config", "kafka-configs"),
+    ("quorum", "kafka-metadata-quorum"),
+];
 
 /// Returns the command line `words` in the lab's own form. A tool's name gets `tool` before it, and a property that is
 /// an option becomes that option, so that it has the same checks and conflicts.
@@ -103,6 +111,20 @@ pub(super) fn without_value_tip(mut error: clap::Error, words: &[OsString]) -> c
         if !tips.is_empty() {
             error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
         }
+    }
+    error
+}
+
+/// Names Kafka's tool if a flag stands where the subcommand belongs, as in `topics --list`.
+pub(super) fn with_tool_tip(mut error: clap::Error, words: &[OsString]) -> clap::Error {
+    let [_, command, next, ..] = words else { return error };
+    let tool = TOOLS.iter().find(|(names, _)| names.split(' ').any(|name| command == name));
+    if let Some((_, tool)) = tool
+        && error.kind() == ErrorKind::UnknownArgument
+        && next.as_bytes().starts_with(b"--")
+    {
+        let tip = format!("for the flags of Kafka's own tool, use 'kafka-lab {tool}'");
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     }
     error
 }

@@ -243,6 +243,7 @@ pub fn main(page: Files) -> ExitCode {
             // Rendering the grouped help is too slow to do before every command.
             let error = help::grouped(Cli::command()).try_get_matches_from(&words).err().unwrap_or(error);
             let error = habits::without_value_tip(error, &words);
+            let error = habits::with_tool_tip(error, &words);
             let _ = error.print();
             return ExitCode::from(if error.use_stderr() { 2 } else { 0 });
         }

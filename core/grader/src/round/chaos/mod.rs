@@ -111,7 +111,7 @@ impl Chaos {
         Ok([key, self.value.bytes(number, wall_ms).map_err(|why| format!("the value {why}"))?])
     }
 
-    /// Whether the grader writes the input. Only then does the program get a `KAFKA_LAB_EFFECT_URL`, or is killed.
+    /// Whether the grader writes the input. If not, the program gets no `KAFKA_LAB_EFFECT_URL` and is never killed.
     pub fn feeds(&self) -> bool {
         self.input.is_some() && !self.observes
     }
