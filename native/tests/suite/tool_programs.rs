@@ -469,3 +469,20 @@ fn help_lists_the_tools_and_their_options() {
     let output = run(&["tool", "kafka-topics.sh", "--help"]);
     assert!(output.status.success() && String::from_utf8(output.stdout).unwrap().contains("--topic <value>"));
 }
+
+#[test]
+fn a_flag_in_place_of_a_subcommand_names_the_tool() {
+    let error = |args: &[&str]| String::from_utf8(run(args).stderr).unwrap();
+    for (args, tool) in [
+        (["topics", "--list"], "kafka-topics"),
+        (["group", "--describe"], "kafka-consumer-groups"),
+        (["configs", "--alter"], "kafka-configs"),
+        (["quorum", "--bootstrap-controller"], "kafka-metadata-quorum"),
+    ] {
+        assert!(error(&args).contains(&format!("use 'kafka-lab {tool}'")), "{}", error(&args));
+        assert!(run(&[tool, "--help"]).status.success(), "{tool}");
+    }
+
+    let misspelt = error(&["topics", "create", "orders", "--partitons", "3"]);
+    assert!(misspelt.contains("'--partitions'") && !misspelt.contains("kafka-topics"), "{misspelt}");
+}
