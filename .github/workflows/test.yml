@@ -41,7 +41,7 @@ jobs:
         with:
           node-version: 20
           package-manager-cache: false
-      - run: cargo install --locked --debug geckodriver trunk
+      - run: cargo install --locked --debug geckodriver@0.37.1 trunk@0.21.14
       # Firefox does not start as root in another user's home directory.
       - run: HOME=/root .ci/run
 

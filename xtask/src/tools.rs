@@ -132,7 +132,7 @@ pub fn ensure_common() -> Result<Tools> {
     let sh = shell()?;
     let mut tools = Tools::default();
     let (missing, mut packages): (Vec<_>, Vec<_>) =
-        PROGRAMS.into_iter().filter(|(name, _)| which(name).is_none()).unzip();
+        PROGRAMS.into_iter().filter(|(name, _)| !is_usable(&sh, name)).unzip();
     if missing.contains(&"chromium") {
         packages.push(FONTS);
     }
@@ -155,6 +155,12 @@ pub fn ensure_common() -> Result<Tools> {
         tools.record(&[AXE], install_axe(&sh));
     }
     Ok(tools)
+}
+
+fn is_usable(sh: &Shell, program: &str) -> bool {
+    // Debian's Python cannot create a virtual environment without another package.
+    let has_venv = || cmd!(sh, "python3 -c 'import ensurepip'").quiet().ignore_stderr().run().is_ok();
+    which(program).is_some() && (program != "python3" || has_venv())
 }
 
 /// Installs Chromium and its driver if they are missing, and axe-core too if it `checks` pages. Returns the driver.
