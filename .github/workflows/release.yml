@@ -233,6 +233,7 @@ jobs:
         with:
           name: pypi
           path: dist
+      # Not pinned yet. Replace the branch with the commit of the action's latest release.
       - uses: pypa/gh-action-pypi-publish@release/v1
         with:
           # A later attempt adds only the platforms that were missing.

@@ -12,7 +12,7 @@ const RULE: &str = "no tuples of unrelated bindings (STYLE.md): write one statem
                     `let (a, b) = (x, y);` or `(a, b) = (x, y);`, or use `mem::swap`";
 
 /// The start of the identifier that is put before each line, because tokens do not know their positions.
-/// A string or comment of several lines swallows its markers, so code after it on its last line gets an earlier number.
+/// Inside a string or comment of several lines it is no token, so code after its end is reported at an earlier line.
 const LINE_MARKER: &str = "__tidy_line_";
 
 /// A file, and the lines on which its tuples of bindings start.
