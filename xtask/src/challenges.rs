@@ -65,6 +65,19 @@ enum Suite {
     Million,
 }
 
+impl Suite {
+    /// Replaces the suite's page of results with the `outcomes` of `cargo xtask COMMAND`.
+    fn record(self, origin: &Origin, command: &str, outcomes: &[grade::Outcome]) -> Result<()> {
+        let (page, title) = match self {
+            Self::Challenges => ("challenges", "Verdicts of the challenges"),
+            Self::Projects => ("starters", "Starter projects"),
+            Self::Chaos => ("chaos", "Verdicts of chaos"),
+            Self::Million => ("million", "A million records"),
+        };
+        origin.record(page, title, command, &summary::table(outcomes))
+    }
+}
+
 #[derive(Default)]
 struct Options {
     suite: Suite,
@@ -124,13 +137,7 @@ pub(crate) fn challenges(args: &[String]) -> Result<()> {
     interrupt::listen()?;
     let outcomes = run(&options, &binary, &Language::ALL)?;
     if let Some(origin) = origin.filter(|_| !interrupt::is_interrupted()) {
-        let (page, title) = match options.suite {
-            Suite::Challenges => ("challenges", "Verdicts of the challenges"),
-            Suite::Projects => ("starters", "Starter projects"),
-            Suite::Chaos => ("chaos", "Verdicts of chaos"),
-            Suite::Million => ("million", "A million records"),
-        };
-        origin.record(page, title, &format!("challenges {}", args.join(" ")), &summary::table(&outcomes))?;
+        options.suite.record(&origin, &format!("challenges {}", args.join(" ")), &outcomes)?;
     }
     summary::ensure_expected(&outcomes)?;
     interrupt::check()
@@ -143,8 +150,9 @@ pub(crate) struct Coverage {
     pub missing_tools: Vec<&'static str>,
 }
 
-/// Runs the test stage: its fixed list, or every suite if `is_full`.
-pub(crate) fn stage(binary: &Path, is_full: bool) -> Result<Coverage> {
+/// Runs the test stage: its fixed list, or every suite if `is_full`. With an `origin`, records the verdicts of the
+/// challenges and of chaos, unless a language is left out.
+pub(crate) fn stage(binary: &Path, is_full: bool, origin: Option<&Origin>) -> Result<Coverage> {
     let missing = |language: &Language| language.tools().iter().copied().filter(|tool| which(tool).is_none());
     let languages: Vec<Language> = Language::ALL.into_iter().filter(|it| missing(it).next().is_none()).collect();
     let missing_tools = Language::ALL.iter().flat_map(missing).collect();
@@ -158,7 +166,13 @@ pub(crate) fn stage(binary: &Path, is_full: bool) -> Result<Coverage> {
     };
     for &suite in suites.iter().filter(|suite| **suite != Suite::Chaos || languages.contains(&Language::Java)) {
         let options = Options { suite, is_sample: !is_full, ..Options::parse(&[])? };
-        summary::ensure_expected(&run(&options, binary, &languages)?)?;
+        let outcomes = run(&options, binary, &languages)?;
+
+        let has_page = matches!(suite, Suite::Challenges | Suite::Chaos) && languages.len() == Language::ALL.len();
+        if let Some(origin) = origin.filter(|_| has_page) {
+            suite.record(origin, "test challenges --full --record", &outcomes)?;
+        }
+        summary::ensure_expected(&outcomes)?;
     }
     Ok(Coverage { has_run: true, missing_tools })
 }

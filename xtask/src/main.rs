@@ -73,7 +73,7 @@ cargo xtask site [--url URL] [--check] [PATH]...   write the site to target/site
 cargo xtask test                               run the quick stages, which need only Rust: the engine's tests, the lessons, the fuzzer and a real cluster
 cargo xtask test --extended                    install missing tools, and run the other stages of CI: the page, the browser, other clients and the lints
 cargo xtask test --all                         run the quick and the extended stages, as CI does
-cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the summary to docs/results)
+cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the results to docs/results)
 cargo xtask test STAGE... [--full [--record]]  run only the named stages
 cargo xtask test --take-ports ...              occupy the default ports during any of these, as CI does
 cargo xtask pictures [--rewrite]               compare the page with its reference screenshots, or replace them

@@ -305,20 +305,23 @@ pub fn mutations(names: &[String]) -> Result<()> {
     let origin = if names.is_empty() { Origin::if_committed() } else { None };
     let hunts = detect_all(&program, &chosen, SEEDS)?;
     if let Some(origin) = origin {
-        origin.record("mutations", "Mutation results", "mutations", &report(&chosen, &hunts))?;
-        record_seeds(&chosen, &hunts)?;
+        record(&origin, "mutations", &chosen, &hunts)?;
     }
     ensure_all_detected(&chosen, &hunts)
 }
 
 /// Runs the `mutations` stage of `cargo xtask test`: the bugs in [`STAGE`], or all if `is_full`, and one in each area
-/// against plain `cargo test`. Returns the number of bugs that the first part left out.
-pub fn stage(is_full: bool) -> Result<usize> {
+/// against plain `cargo test`. Returns the number of bugs that the first part left out. With an `origin`, records that
+/// part.
+pub fn stage(is_full: bool, origin: Option<&Origin>) -> Result<usize> {
     let program = build()?;
     let all = bugs(&program)?;
     let names = if is_full { Vec::new() } else { STAGE.map(String::from).to_vec() };
     let chosen = select(&all, &names).context("update STAGE in xtask/src/mutations.rs")?;
     let hunts = detect_all(&program, &chosen, SEEDS)?;
+    if let Some(origin) = origin {
+        record(origin, "test mutations --full --record", &chosen, &hunts)?;
+    }
     ensure_all_detected(&chosen, &hunts).context("repeat with `cargo xtask mutations BUG`")?;
     essentials::check(&all)?;
     Ok(all.len() - chosen.len())
@@ -406,7 +409,10 @@ fn recorded_seed(bug: &str) -> Result<Option<u64>> {
     Ok(seeds.lines().find_map(|line| line.strip_prefix(bug)?.strip_prefix(' ')?.parse().ok()))
 }
 
-fn record_seeds(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
+/// Writes the results and the detecting seeds of `cargo xtask COMMAND`, which has injected all `bugs`.
+fn record(origin: &Origin, command: &str, bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
+    origin.record("mutations", "Mutation results", command, &report(bugs, hunts))?;
+
     let mut lines = String::new();
     for (bug, caught) in bugs.iter().zip(hunts) {
         if let Some(Detector::Fuzz { seed, .. }) = caught {

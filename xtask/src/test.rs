@@ -84,6 +84,9 @@ const STAGES: &[Stage] = &[
 /// mutation, program, lesson, window size and theme instead of a fixed list.
 const FULL: &str = "LAB_FULL";
 
+/// The variable that `--record` sets, for the stages that have their own page of results.
+const RECORD: &str = "LAB_RECORD_RESULTS";
+
 struct Stage {
     name: &'static str,
     set: Set,
@@ -309,6 +312,9 @@ impl Run<'_> {
         sh.set_var(skips::FILE_VARIABLE, file.path());
         if self.options.set == Full {
             sh.set_var(FULL, "1");
+        }
+        if self.options.records {
+            sh.set_var(RECORD, "1");
         }
         let result = (stage.run)(&sh);
         skips.extend(skips::read(file.path())?);

@@ -5,13 +5,15 @@ use xshell::{Cmd, Shell, cmd};
 use xtask_page::{module::committed, page::Profile};
 
 use super::{
-    FULL,
+    FULL, RECORD,
     skips::{Skip, WHOLE_STAGE},
 };
 use crate::{
     cargo, challenges, checkout, examples, frameworks,
     lab::{self, Build},
-    lint, mutations, recording, schemas, snippets, swarm,
+    lint, mutations, recording,
+    results::Origin,
+    schemas, snippets, swarm,
     tools::{self, print_status, which},
 };
 
@@ -36,6 +38,11 @@ fn tune_allocator(sh: &Shell) {
 
 fn is_full(sh: &Shell) -> bool {
     sh.var_os(FULL).is_some()
+}
+
+/// Returns the origin for a stage's own page of results, if the run is recorded.
+fn origin(sh: &Shell) -> Result<Option<Origin>> {
+    sh.var_os(RECORD).map(|_| Origin::now()).transpose()
 }
 
 pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
@@ -82,7 +89,8 @@ pub(super) fn lessons(sh: &Shell) -> Result<Vec<Skip>> {
 }
 
 pub(super) fn mutations(sh: &Shell) -> Result<Vec<Skip>> {
-    Ok(left_to_full(mutations::stage(is_full(sh))?, "other mutations").into_iter().collect())
+    let left_out = mutations::stage(is_full(sh), origin(sh)?.as_ref())?;
+    Ok(left_to_full(left_out, "other mutations").into_iter().collect())
 }
 
 /// Returns the one skip that stands for `count` checks that only `--full` runs, if there are any.
@@ -200,7 +208,7 @@ pub(super) fn examples(sh: &Shell) -> Result<Vec<Skip>> {
 }
 
 pub(super) fn challenges(sh: &Shell) -> Result<Vec<Skip>> {
-    let coverage = challenges::stage(&Build::Checked.binary(), is_full(sh))?;
+    let coverage = challenges::stage(&Build::Checked.binary(), is_full(sh), origin(sh)?.as_ref())?;
     let mut skips = missing("some of the challenges' programs", &coverage.missing_tools);
     if !is_full(sh) {
         for (count, checks) in challenges::left_to_full()? {
