@@ -26,8 +26,13 @@ use crate::{
     tools::print_status,
 };
 
-/// The broker settings that librdkafka's test suite requires (see its `tests/scenarios/*.json`).
-const CONFIG: [(&str, &str); 2] = [("num.partitions", "4"), ("default.replication.factor", "3")];
+/// The broker settings that librdkafka's test suite requires: those of its `tests/scenarios/*.json`, and an authorizer.
+const CONFIG: [(&str, &str); 4] = [
+    ("num.partitions", "4"),
+    ("default.replication.factor", "3"),
+    ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+    ("allow.everyone.if.no.acl.found", "true"),
+];
 const NODES: usize = 3;
 /// The time after which librdkafka's test runner is killed. It is at least as long as any test's own timeout.
 const LIMIT: Duration = Duration::from_secs(300);
@@ -79,7 +84,7 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
         for (test, outcome) in &outcomes {
             // A skipped test is not a regression: it lacks a local dependency such as RapidJSON.
             let fails = matches!(outcome, Outcome::Failed(_));
-            if !kafka && fails && known.get(test).is_some_and(|known| known == "passes") {
+            if !kafka && fails && known.get(test).is_some_and(|known| known.result == "passes") {
                 worse.push(format!("{test}: {outcome}"));
             }
         }
@@ -87,7 +92,7 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
     }
 
     if let Some(origin) = origin {
-        origin.record("librdkafka", "librdkafka's test suite", "librdkafka --record", &summary(&all))?;
+        origin.record("librdkafka", "librdkafka's test suite", "librdkafka --record", &summary(&all, &known))?;
     }
     ensure!(
         worse.is_empty(),
@@ -99,16 +104,33 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
 
 type Outcomes = BTreeMap<String, Outcome>;
 
-/// Returns the number of tests that passed, and a table of the others.
-fn summary(outcomes: &Outcomes) -> String {
-    let others = outcomes.iter().filter(|(_, outcome)| **outcome != Outcome::Passed);
-    let rows = Vec::from_iter(others.map(|(test, outcome)| vec![format!("`{test}`"), outcome.to_string()]));
+/// A test's row in `xtask/librdkafka-tests.txt`.
+struct Expected {
+    /// The result on Kafka Lab: `passes`, `fails` or `skipped`.
+    result: String,
+    reason: String,
+}
 
-    let passed = outcomes.len() - rows.len();
+/// Returns the number of tests that passed, and a table of the others. It omits the suite's messages, which contain the
+/// machine's paths and ports.
+fn summary(outcomes: &Outcomes, known: &BTreeMap<String, Expected>) -> String {
+    let mut rows = Vec::new();
+    for (test, outcome) in outcomes {
+        let result = match outcome {
+            Outcome::Passed => continue,
+            Outcome::Failed(_) => "fails",
+            Outcome::Skipped(_) => "skipped",
+        };
+        let expected = known.get(test).filter(|expected| expected.result == result);
+        let reason = expected.map_or("**Unexpected**", |expected| &expected.reason);
+        rows.push(vec![format!("`{test}`"), result.into(), reason.into()]);
+    }
+
     format!(
-        "{passed} of {} tests pass. [The expected results](../../xtask/librdkafka-tests.txt) explain the others.\n\n{}",
+        "{} of {} tests pass. [The expected results](../../xtask/librdkafka-tests.txt) include Apache Kafka's.\n\n{}",
+        outcomes.len() - rows.len(),
         outcomes.len(),
-        results::table(&["Test", "Outcome"], rows)
+        results::table(&["Test", "Outcome", "Reason"], rows)
     )
 }
 
@@ -151,13 +173,31 @@ fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], boot
     Ok(outcomes)
 }
 
-/// Parses the table in `xtask/librdkafka-tests.txt` into each test's expected result on Kafka Lab.
-fn known() -> Result<BTreeMap<String, String>> {
+/// Parses the tables in `xtask/librdkafka-tests.txt` into the expected results by test.
+fn known() -> Result<BTreeMap<String, Expected>> {
     let path = crate::root().join("xtask/librdkafka-tests.txt");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     let row = |line: &str| {
-        let mut cells = line.strip_prefix('|')?.split('|').map(str::trim);
-        Some((cells.next()?.to_owned(), cells.next()?.to_owned()))
+        let ["", test, result, _, reason, ""] = Vec::from_iter(line.split('|').map(str::trim))[..] else { return None };
+        Some((test.into(), Expected { result: result.into(), reason: reason.into() }))
     };
     Ok(text.lines().filter_map(row).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_summary_explains_only_the_expected_outcomes() {
+        let failed = || Outcome::Failed("/home/me/kafka-acls.sh failed".into());
+        let outcomes =
+            [("0001_multiobj", Outcome::Passed), ("0002_unkpart", failed()), ("0064_interceptors", failed())];
+        let summary = summary(&outcomes.map(|(test, outcome)| (test.into(), outcome)).into(), &known().unwrap());
+
+        assert!(summary.starts_with("1 of 3 tests pass."), "{summary}");
+        assert!(summary.contains("| `0002_unkpart` | fails | **Unexpected** |"), "{summary}");
+        assert!(summary.contains("| `0064_interceptors` | fails | Configures OpenSSL"), "{summary}");
+        assert!(!summary.contains("/home"), "{summary}");
+    }
 }
