@@ -164,8 +164,15 @@ impl UpArgs {
         let layout = Layout::open(&dir, &spec)?;
         let had_data = layout.existed && layout.file.nodes.iter().any(|entry| entry.dir.join(DATA).exists());
         layout.format_nodes()?;
+
+        let mut deadlock = None;
         for entry in &layout.file.nodes {
-            self.check_ports(&node::read_config(&entry.dir.join("server.properties"))?)?;
+            let config = node::read_config(&entry.dir.join("server.properties"))?;
+            self.check_ports(&config)?;
+            deadlock = deadlock.or_else(|| config.quorum_deadlock());
+        }
+        if let Some(warning) = deadlock {
+            tracing::warn!("{warning}");
         }
         Ok((layout, had_data))
     }

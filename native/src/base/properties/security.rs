@@ -1,7 +1,7 @@
 //! The security settings of `server.properties`. A node does not start with a restriction that it cannot enforce.
 
 use lab_protocol::{
-    acl,
+    acl::{self, AuthorizerSettings},
     config::{
         table::{self, Scope},
         value,
@@ -132,6 +132,7 @@ pub(super) fn finish(config: &mut ServerConfig, environment: &Environment) -> Re
             |key| format!("{key} has no effect without an authorizer: every client is allowed every operation");
         config.warnings.extend(set.map(warning));
     }
+    config.warnings.extend(config.quorum_deadlock());
     Ok(())
 }
 
@@ -178,6 +179,24 @@ impl ServerConfig {
         let mut secrets = self.node.properties.iter().filter(|(key, text)| is_source(key) && !text.is_empty());
         let listener = secured.next().map(|(name, protocol)| format!("listener {name} uses {}", protocol.name()));
         listener.or_else(|| secrets.next().map(|(key, _)| format!("{key} is set")))
+    }
+
+    /// Returns a warning if this controller's authorizer is certain to reject the other controllers. As in Kafka, it
+    /// serves only super users until the quorum has given it the ACLs (`StandardAuthorizerData.authorize`).
+    pub(crate) fn quorum_deadlock(&self) -> Option<String> {
+        let settings =
+            AuthorizerSettings::read(&self.node).filter(|_| self.controller && self.node.voters.len() > 1)?;
+        let protocol = listener::protocol(&self.node.properties, &listener::controller_listener(&self.node.properties));
+
+        let principal = match protocol? {
+            SecurityProtocol::Plaintext if !settings.super_users.contains("User:ANONYMOUS") => "User:ANONYMOUS",
+            _ if settings.super_users.is_empty() => "their principals",
+            _ => return None,
+        };
+        Some(format!(
+            "the controllers cannot elect a leader, because the authorizer serves only super users until it has loaded \
+             the ACLs: add {principal} to super.users"
+        ))
     }
 
     /// Returns the protocol of each listener that the node serves or connects to.

@@ -110,6 +110,32 @@ fn security_that_cannot_be_enforced_is_rejected() {
 }
 
 #[test]
+fn an_authorizer_that_rejects_the_other_controllers_is_a_warning() {
+    let authorizer = format!("authorizer.class.name={}", lab_protocol::acl::STANDARD_AUTHORIZER);
+    let quorum = format!("{authorizer};controller.quorum.voters=101@h:2,102@i:2,103@j:2");
+    let advice = |settings: &str| {
+        let mut config = combined(settings).unwrap();
+        let warning = config.quorum_deadlock()?;
+        assert_eq!(config.warnings.pop().as_ref(), Some(&warning));
+        Some(warning.split_once(": ")?.1.to_owned())
+    };
+
+    for settings in ["", "allow.everyone.if.no.acl.found=true", "super.users=User:admin"] {
+        assert_eq!(advice(&format!("{quorum};{settings}")).unwrap(), "add User:ANONYMOUS to super.users");
+    }
+    assert_eq!(advice(&format!("{quorum};super.users=User:ANONYMOUS")), None);
+    // One controller elects itself.
+    assert_eq!(advice(&authorizer), None);
+
+    // Only the JAAS entries and certificates of the other controllers tell their principals.
+    let mut config = combined(&quorum).unwrap();
+    config.node.properties.insert(PROTOCOL_MAP.into(), "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL".into());
+    assert!(config.quorum_deadlock().unwrap().ends_with("add their principals to super.users"));
+    config.node.properties.insert("super.users".into(), "User:node".into());
+    assert_eq!(config.quorum_deadlock(), None);
+}
+
+#[test]
 fn a_security_key_that_no_listener_reads_is_a_warning() {
     for (name, cause) in [("external", "no listener named"), ("PLAINTEXT", "lower case"), ("controller", "use TLS")] {
         let key = format!("listener.name.{name}.ssl.client.auth");
