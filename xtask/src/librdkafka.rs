@@ -1,5 +1,5 @@
-//! `cargo xtask librdkafka`: runs the broker tests of librdkafka's test suite one by one on three Kafka Lab nodes, or
-//! on Apache Kafka with `--kafka`. `xtask/librdkafka-tests.txt` lists the expected results. The command fails if a test listed
+//! `cargo xtask librdkafka`: runs the broker tests of librdkafka's test suite one by one on Kafka Lab, or on
+//! Apache Kafka with `--kafka`. `xtask/librdkafka-tests.txt` lists the expected results. The command fails if a test listed
 //! as passing fails. With `--consumer-protocol`, the tests' consumers use the consumer protocol (KIP-848).
 //! `--full` turns off the suite's quick mode, which omits many of the cases for groups. `--record` writes the lab's
 //! results to `docs/results`.
@@ -26,14 +26,6 @@ use crate::{
     tools::print_status,
 };
 
-/// The broker settings that librdkafka's test suite requires: those of its `tests/scenarios/*.json`, and an authorizer.
-const CONFIG: [(&str, &str); 4] = [
-    ("num.partitions", "4"),
-    ("default.replication.factor", "3"),
-    ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
-    ("allow.everyone.if.no.acl.found", "true"),
-];
-const NODES: usize = 3;
 /// The time after which librdkafka's test runner is killed. It is at least as long as any test's own timeout.
 const LIMIT: Duration = Duration::from_secs(300);
 const FULL_LIMIT: Duration = Duration::from_secs(1800);
@@ -135,26 +127,21 @@ fn summary(outcomes: &Outcomes, known: &BTreeMap<String, Expected>) -> String {
 }
 
 fn on_ours(binary: &Path, suite: &Suite, scenario: Scenario, tests: &[suite::Test]) -> Result<Outcomes> {
-    let nodes = LabCluster::up_with(binary, NODES, &config(scenario))?;
+    let nodes = LabCluster::up_with(binary, scenario.nodes(), &scenario.config())?;
     run("kafka-lab", suite, scenario, tests, &nodes.bootstrap)
 }
 
 fn on_kafka(suite: &Suite, scenario: Scenario, tests: &[suite::Test]) -> Result<Outcomes> {
     let libs = peer::jars()?.context("Apache Kafka needs Java")?;
-    let nodes = Peer::up_with(&libs, NODES, &config(scenario))?;
+    let nodes = Peer::up_with(&libs, scenario.nodes(), &scenario.config())?;
     wait_port(&nodes.bootstrap)?;
     run("Apache Kafka", suite, scenario, tests, &nodes.bootstrap)
-}
-
-fn config(scenario: Scenario) -> Vec<(&'static str, &'static str)> {
-    let auto_create = if scenario == Scenario::NoAutoCreate { "false" } else { "true" };
-    CONFIG.into_iter().chain([("auto.create.topics.enable", auto_create)]).collect()
 }
 
 /// Runs librdkafka's `tests` against the cluster at `bootstrap`, and returns the outcomes by test name. Prints each
 /// result and a summary. The parameter `who` is the cluster's name in that output.
 fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], bootstrap: &str) -> Result<Outcomes> {
-    print_status(&format!("librdkafka's tests on {NODES} nodes of {who}, scenario {}", scenario.name()));
+    print_status(&format!("librdkafka's tests on {who}, scenario {scenario:?}"));
     let mut outcomes = Outcomes::new();
     // Tests that share a number run together: the suite selects by number.
     let numbers: BTreeSet<String> = tests.iter().map(suite::Test::number).collect();
@@ -169,7 +156,7 @@ fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], boot
     }
     let passed = outcomes.values().filter(|o| **o == Outcome::Passed).count();
     let skipped = outcomes.values().filter(|o| matches!(o, Outcome::Skipped(_))).count();
-    println!("\n{who}, scenario {}: {passed} of {} pass, {skipped} skipped\n", scenario.name(), outcomes.len());
+    println!("\n{who}, scenario {scenario:?}: {passed} of {} pass, {skipped} skipped\n", outcomes.len());
     Ok(outcomes)
 }
 

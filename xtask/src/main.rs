@@ -98,7 +98,7 @@ cargo xtask mutations [BUG]...                       mutation testing: inject bu
 cargo xtask bench [NAME]... [--binary PATH] [--help]   benchmark throughput, CPU, latency, memory, start-up, simulator speed, many partitions
 cargo xtask peers [--kafka] [--record] [--only NAME]...   test 13 client libraries separately, then together in a group of each protocol
 cargo xtask releases                           run the client commands against Apache Kafka 2.8.2, 3.9.1 and the reference release
-cargo xtask librdkafka [--kafka] [--consumer-protocol] [--full] [--record] [NUMBER]...   run librdkafka's test suite on three nodes and print the results
+cargo xtask librdkafka [--kafka] [--consumer-protocol] [--full] [--record] [NUMBER]...   run librdkafka's test suite and print the results
 cargo xtask exactly-once [--kafka] [--only NAME]...   run transactional applications while nodes are killed
 ";
 

@@ -16,7 +16,13 @@ use crate::lab;
 pub enum Scenario {
     Default,
     NoAutoCreate,
+    /// For the tests in [`DENIALS`], whose client must not be a super user. Controllers without authentication would
+    /// then reject each other, so there is one node.
+    Denials,
 }
+
+/// The numbers of the tests that expect an ACL to deny a request.
+const DENIALS: [&str; 3] = ["0109", "0115", "0119"];
 
 /// A test in librdkafka's suite that needs a broker, with the broker configuration (`scenario`) that it requires.
 #[derive(Clone, Debug)]
@@ -43,13 +49,34 @@ pub struct Suite {
 }
 
 impl Scenario {
-    pub const ALL: [Self; 2] = [Self::Default, Self::NoAutoCreate];
+    pub const ALL: [Self; 3] = [Self::Default, Self::NoAutoCreate, Self::Denials];
 
-    pub fn name(self) -> &'static str {
+    /// Returns the suite's name for the scenario.
+    fn name(self) -> &'static str {
         match self {
-            Self::Default => "default",
+            Self::Default | Self::Denials => "default",
             Self::NoAutoCreate => "noautocreate",
         }
+    }
+
+    pub(super) fn nodes(self) -> usize {
+        if self == Self::Denials { 1 } else { 3 }
+    }
+
+    /// Returns the broker settings: those of the suite's `tests/scenarios/*.json`, and an authorizer.
+    pub(super) fn config(self) -> Vec<(&'static str, &'static str)> {
+        let mut config = vec![
+            ("num.partitions", "4"),
+            ("auto.create.topics.enable", if self == Self::NoAutoCreate { "false" } else { "true" }),
+            ("authorizer.class.name", lab_protocol::acl::STANDARD_AUTHORIZER),
+        ];
+
+        if self == Self::Denials {
+            config.push(("allow.everyone.if.no.acl.found", "true"));
+        } else {
+            config.extend([("default.replication.factor", "3"), ("super.users", "User:ANONYMOUS")]);
+        }
+        config
     }
 }
 
@@ -84,7 +111,13 @@ impl Suite {
             if aside || name.contains("_share_") {
                 continue;
             }
-            let scenario = if entry.contains("noautocreate") { Scenario::NoAutoCreate } else { Scenario::Default };
+            let scenario = if DENIALS.iter().any(|number| name.starts_with(number)) {
+                Scenario::Denials
+            } else if entry.contains("noautocreate") {
+                Scenario::NoAutoCreate
+            } else {
+                Scenario::Default
+            };
             tests.push(Test { name, scenario });
         }
         Ok(Self { folder: folder.to_owned(), kafka_path, tests, consumer_protocol: false, full: false })
