@@ -137,7 +137,9 @@ impl Suite {
         limit: Duration,
     ) -> Result<Vec<(String, Outcome)>> {
         let config = self.folder.join(format!("kafka-lab-{number}.conf"));
-        fs::write(&config, format!("bootstrap.servers={bootstrap}\n"))?;
+        // These tests wait for `kafka-acls.sh`, and their limits leave a slow machine no time to start its JVM.
+        let patience = if scenario == Scenario::Denials { "test.timeout.multiplier=3\n" } else { "" };
+        fs::write(&config, format!("bootstrap.servers={bootstrap}\n{patience}"))?;
         let log = self.folder.join(format!("kafka-lab-{number}.log"));
         let output = File::create(&log)?;
         let mut command = Command::new("./test-runner");
