@@ -142,7 +142,7 @@ pub fn compare(args: &[String]) -> Result<()> {
         None => lab::build_for_clients(lab::Build::Checked)?,
     };
     if options.operations {
-        return operations::compare(&libs, &binary);
+        return operations::compare(&libs, &binary, options.record.as_ref());
     }
     print_status("starting Apache Kafka and the lab, one node each");
     if options.acls {

@@ -91,7 +91,7 @@ cargo xtask examples [NAME]                    run the Spring, Streams and Conne
 cargo xtask challenges [NAME[/PROGRAM]]... [--seeds N] [--help]   grade programs that are known to be right or wrong, and check each verdict
 cargo xtask monitoring [BINARY]                test the alert rules and the dashboard with Prometheus, against a real cluster
 cargo xtask compare [--seeds N] [--start N] [--groups | --acls | --storage]   send the same requests to Apache Kafka and the lab, and print how the responses differ
-cargo xtask compare --operations               perform the same operations on both with Kafka's tools, and print how the outcomes differ
+cargo xtask compare --operations [--record]    perform the same operations on both with Kafka's tools, and print how the outcomes differ
 cargo xtask input-fuzz [KIND] [--inputs N] [--seed N]   fuzz with malformed requests, responses, batches, snapshots, files and logins
 cargo xtask swarm [--scenario NAME | --record] [--seeds N] [--start N]   run the simulation fuzzer on 100,000 seeds, with all assertions (--record: every family, into docs/results)
 cargo xtask mutations [BUG]...                       mutation testing: inject bugs one at a time and print which check detects each

@@ -11,16 +11,21 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use super::known::{self, Row};
-use crate::tools::print_status;
+use crate::{
+    results::{self, Origin},
+    tools::print_status,
+};
 
 const SCRIPTS: [&str; 5] = ["format", "quorum", "upgrade", "brokers", "degraded"];
 /// Three nodes, each with a broker and a controller listener.
 const PORTS: usize = 6;
 
-/// Runs every script, and keeps the transcripts and the nodes' logs in `target/operations`.
-pub(super) fn compare(libs: &Path, binary: &Path) -> Result<()> {
+/// Runs every script, and keeps the transcripts and the nodes' logs in `target/operations`. With an `origin`, records
+/// the totals.
+pub(super) fn compare(libs: &Path, binary: &Path, origin: Option<&Origin>) -> Result<()> {
     let (binary, rows) = (std::path::absolute(binary)?, known::rows());
     let mut failed = Vec::new();
+    let mut totals = Vec::new();
     for script in SCRIPTS {
         let (kafka, is_kafka_expected) = run(script, "kafka", libs, &binary)?;
         let (lab, is_lab_expected) = run(script, "lab", libs, &binary)?;
@@ -31,9 +36,24 @@ pub(super) fn compare(libs: &Path, binary: &Path) -> Result<()> {
             println!("$ {}\n--- Kafka\n{}\n--- lab\n{}\n", kafka.command, kafka.outcome, lab.outcome);
         }
         println!("{script}: {} steps, {} known differences, {} others", kafka.len(), known.len(), unexplained.len());
-        if !(is_kafka_expected && is_lab_expected && kafka.len() == lab.len() && unexplained.is_empty()) {
+
+        let has_passed = is_kafka_expected && is_lab_expected && kafka.len() == lab.len() && unexplained.is_empty();
+        if !has_passed {
             failed.push(script);
         }
+        totals.push(vec![
+            format!("[`{script}`](../../xtask/operations/{script}.sh)"),
+            kafka.len().to_string(),
+            known.len().to_string(),
+            unexplained.len().to_string(),
+            if has_passed { "passed" } else { "FAILED" }.into(),
+        ]);
+    }
+
+    if let Some(origin) = origin {
+        let table = results::table(&["Script", "Steps", "Known differences", "Other differences", "Outcome"], totals);
+        let title = "Operations, compared with Apache Kafka";
+        origin.record("differential-operations", title, "compare --operations --record", &table)?;
     }
     ensure!(
         failed.is_empty(),
