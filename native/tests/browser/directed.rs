@@ -28,7 +28,7 @@ const LAID_OUT: &str =
 const BUTTONS: &str = include_str!("buttons.js");
 const LAYOUT: &[&str] = &[include_str!("directed.js"), include_str!("legible.js"), BUTTONS];
 
-/// Returns the faults that the scripts `checks` find in each window size.
+/// Returns the faults that the scripts `checks` find in each window size, and saves a screenshot where there are any.
 async fn faults(page: &Page, place: &str, checks: &[&str]) -> Vec<String> {
     let mut found = Vec::new();
     for (width, height) in SIZES {
@@ -36,6 +36,9 @@ async fn faults(page: &Page, place: &str, checks: &[&str]) -> Vec<String> {
         page.eval(LAID_OUT).await;
         let check = format!("[{}].flatMap(check => check({width}))", checks.join(","));
         let faults: Vec<String> = serde_json::from_value(page.eval(&check).await).expect("a list of texts");
+        if !faults.is_empty() {
+            page.save_screenshot(&format!("{}-{width}", place.replace(", ", "-").replace(' ', "-"))).await;
+        }
         found.extend(faults.iter().map(|fault| format!("{place}, {width} px wide: {fault}")));
     }
     found
