@@ -6,7 +6,7 @@ use lab_runtime::{
     view::{Action, ClusterView},
 };
 use lab_sim::sim::ACTION_HELP;
-pub(crate) use lab_sim::sim::{node_named, read_action_in as parse};
+pub(crate) use lab_sim::sim::{client_names, node_named, read_action_in as parse};
 
 use crate::state::model;
 
@@ -27,7 +27,7 @@ pub fn commands() -> String {
 }
 
 pub fn help(view: &ClusterView) -> String {
-    let clients = model::client_names(view).into_iter().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
+    let clients = client_names(view).into_iter().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
     let kinds = if view.externals.is_empty() { "clients" } else { "clients and other systems" };
     let controllers = ids(model::controllers(view).map(|node| node.id));
     let brokers = ids(model::brokers(view).map(|(node, _)| node.id));
@@ -66,6 +66,16 @@ pub fn as_tool(line: &str) -> Option<String> {
         ),
         _ => return None,
     })
+}
+
+/// Replaces client IDs in a command with their names: `remove-consumer 1102` becomes `remove-consumer B`.
+pub(crate) fn with_names(view: &ClusterView, command: &str) -> String {
+    let names = client_names(view);
+    let named = |word: &str| {
+        let client = names.iter().find(|(id, _)| word.parse() == Ok(id.0));
+        client.map_or(word, |(_, name)| name).to_owned()
+    };
+    command.split([' ', ':']).map(named).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

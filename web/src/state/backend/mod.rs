@@ -100,7 +100,7 @@ pub(crate) fn action_label(view: &ClusterView, action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
         Action::Produce { .. } => "produce".into(),
-        other => super::model::with_names(view, &lab_sim::sim::print_action(other)),
+        other => super::words::with_names(view, &lab_sim::sim::print_action(other)),
     }
 }
 

@@ -34,7 +34,6 @@ use lab_runtime::{
         ProcessState, RemoteStorageFault, TransactionPhase,
     },
 };
-pub(crate) use lab_sim::sim::client_names;
 
 pub use self::{
     api::{Family, api_mark, external_end},
@@ -128,16 +127,6 @@ pub(crate) fn lag_of(view: &ClusterView, consumer: &ConsumerView) -> i64 {
     lags.sum()
 }
 
-/// Replaces client IDs in a command with their names: `remove-consumer 1102` becomes `remove-consumer B`.
-pub(crate) fn with_names(view: &ClusterView, command: &str) -> String {
-    let names = client_names(view);
-    let named = |word: &str| {
-        let client = names.iter().find(|(id, _)| word.parse() == Ok(id.0));
-        client.map_or(word, |(_, name)| name).to_owned()
-    };
-    command.split([' ', ':']).map(named).collect::<Vec<_>>().join(" ")
-}
-
 /// Formats a number, or returns `unknown` if it is negative. A negative number stands for a value that the cluster does
 /// not report, as can happen when the page is attached to an external cluster.
 pub fn number_or_unknown(number: impl Into<i64>) -> String {
@@ -208,7 +197,7 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
-    use crate::state::backend::Sim;
+    use crate::state::{backend::Sim, words::with_names};
 
     #[test]
     fn time_runs_on_for_a_producer_that_has_a_transaction_to_end() {

@@ -12,7 +12,7 @@ use lab_runtime::{
 
 use crate::state::{
     model::{self, application::topologies, rack::racks},
-    words::{VERBS, node_named},
+    words::{VERBS, client_names, node_named},
 };
 
 /// Completes the last word of `line` as far as it is unambiguous. Returns the new line and any remaining candidates, or
@@ -46,7 +46,7 @@ pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)>
 /// Returns the tab completion candidates for the next argument of a Kafka Lab console command, such as `kill` or
 /// `produce`. `words` holds the command and the arguments typed so far.
 fn arguments(words: &[&str], view: &ClusterView) -> SortedSet<String> {
-    let names = || model::client_names(view).into_iter();
+    let names = || client_names(view).into_iter();
     let registry = ExternalKind::SchemaRegistry.id();
     match words {
         ["add-broker" | "lose-rack"] => racks(view).into_iter().filter_map(|rack| rack.name).collect(),

@@ -18,7 +18,7 @@ use scale::{Scale, width};
 
 use crate::{
     base::{hooks::use_size, pace},
-    state::{context::use_lab, lab::Snapshot, model},
+    state::{context::use_lab, lab::Snapshot, model, words::client_names},
 };
 use bar::Bar;
 use branches::Branches;
@@ -55,7 +55,7 @@ pub fn Timeline(props: &TimelineProps) -> Html {
     let isr = headline.as_ref().map(|h| Isr::of(&h.partition)).unwrap_or_default();
     let leader = headline.map_or((-1, -1), |h| (h.partition.leader, h.partition.leader_epoch));
     let group = model::group::first(&snapshot.view);
-    let clients = model::client_names(&snapshot.view);
+    let clients = client_names(&snapshot.view);
     html! {
         <section class="timeline" role="region" aria-label={if props.has_playback { "Timeline" } else { "Event lanes" }} ref={area}>
             // Placed on top, so that the other controls stay under the pointer when a branch is added.
