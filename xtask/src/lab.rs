@@ -23,7 +23,7 @@ use crate::{
 pub enum Build {
     /// For running the lab from a source checkout: optimized, but faster to compile than `Dist`.
     Quick,
-    /// The build for tests. It has debug assertions and includes the bugs that mutation testing can switch on. The
+    /// The build for tests. It has all assertions and includes the bugs that mutation testing can switch on. The
     /// binary reads the web page from `target/compressed-page` at run time.
     Checked,
     /// The build for distribution and benchmarks. It produces the smallest web page and the fastest binary, regardless

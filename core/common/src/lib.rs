@@ -2,6 +2,7 @@
 //! collections and mutation hooks.
 #![forbid(unsafe_code)]
 
+pub mod checked;
 pub mod hash;
 pub mod id;
 pub mod mutations;

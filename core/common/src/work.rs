@@ -2,9 +2,11 @@
 //!
 //! The [sorted collections](crate::sorted) hold most state. They count one unit for each look-up, and for each entry that
 //! they visit or clone, so a new scan is counted although its author did nothing. Vectors and B-trees count nothing.
-//! Without debug assertions, nothing is counted or compiled in.
+//! Unless the build is [checked](crate::checked), nothing is counted or compiled in.
 
 use std::cell::Cell;
+
+use crate::checked::IS_CHECKED;
 
 thread_local! {
     static UNITS: Cell<u64> = const { Cell::new(0) };
@@ -13,7 +15,7 @@ thread_local! {
 /// Counts `units` of work on this thread.
 #[inline(always)]
 pub fn count(units: usize) {
-    if cfg!(debug_assertions) {
+    if IS_CHECKED {
         UNITS.set(UNITS.get().wrapping_add(units as u64));
     }
 }
@@ -25,10 +27,10 @@ pub fn measure(operation: impl FnOnce()) -> u64 {
     UNITS.get() - before
 }
 
-/// Runs `check` only with debug assertions, and does not count its work. Use it to compare an index with a scan.
+/// Runs `check` only in a checked build, and does not count its work. Use it to compare an index with a scan.
 #[inline(always)]
 pub fn debug_check(check: impl FnOnce()) {
-    if cfg!(debug_assertions) {
+    if IS_CHECKED {
         let before = UNITS.get();
         check();
         UNITS.set(before);

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, EventId};
+use lab_common::{
+    checked_assert,
+    id::{ConnId, EventId},
+};
 use lab_protocol::{
     config::DEFAULT_LISTENER,
     wire::{
@@ -71,7 +74,7 @@ impl Reply {
 
     /// Encodes a response frame, wrapped in an Envelope response if the request was forwarded.
     pub fn frame<R: Request>(&self, response: &R::Response) -> Vec<Part> {
-        debug_assert_eq!(R::KEY, self.api_key);
+        checked_assert!(R::KEY == self.api_key);
         let parts = response_parts::<R>(self.version, self.correlation_id, response);
         match self.envelope {
             None => parts,

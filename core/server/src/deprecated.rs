@@ -195,12 +195,10 @@ impl Sessions {
     renamed!(is_news => must_respond(&mut Self, response: &SessionContext, planned: &PlannedPartition,
         data: &PartitionData, bytes: usize) -> bool);
 
-    #[cfg(debug_assertions)]
     renamed!(knows => was_sent(&Self, response: &SessionContext, planned: &PlannedPartition,
         data: &PartitionData) -> bool);
     renamed!(rest => mark_idle(&mut Self, response: &SessionContext, planned: &PlannedPartition));
 
-    #[cfg(debug_assertions)]
     renamed!(resting => idle_partitions(&Self, id: i32) -> impl Iterator<Item = &PlannedPartition>);
     renamed!(take_level => take_caught_up(&mut Self) -> Vec<CaughtUp>);
     renamed!(unfold => new_context(&mut Self, request: FetchRequest, asker: Requester, image: &MetadataImage,

@@ -263,16 +263,12 @@ pub mod replica {
 
     pub mod partitions {
         pub use lab_server::replica::partitions::Partitions;
-        #[cfg(debug_assertions)]
         pub use lab_server::replica::partitions::{access_count, count_access, uncounted};
 
-        #[cfg(debug_assertions)]
         #[deprecated(since = "0.3.0", note = "renamed to `access_count`")]
         pub use lab_server::replica::partitions::access_count as looks;
-        #[cfg(debug_assertions)]
         #[deprecated(since = "0.3.0", note = "renamed to `count_access`")]
         pub use lab_server::replica::partitions::count_access as looked;
-        #[cfg(debug_assertions)]
         #[deprecated(since = "0.3.0", note = "renamed to `uncounted`")]
         pub use lab_server::replica::partitions::uncounted as unseen;
     }

@@ -1,4 +1,4 @@
-//! A sample of `kafka-lab fuzz` runs with debug assertions on. Each must generate load, inject faults, and violate no
+//! A sample of `kafka-lab fuzz` runs with all assertions on. Each must generate load, inject faults, and violate no
 //! invariant.
 //!
 //! A seed's run changes with the generator, so a regression belongs in a scripted test (`core/testdata/sim`) instead.

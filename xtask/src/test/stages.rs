@@ -72,7 +72,7 @@ pub(super) fn module(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::from_iter(needed.map(|needed| Skip::unavailable(WHOLE_STAGE, &needed))))
 }
 
-/// Runs the simulation fuzzer on each family of scenarios, using a binary with debug assertions enabled.
+/// Runs the simulation fuzzer on each family of scenarios, using a binary that makes all assertions.
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
     tune_allocator(sh);
     swarm::stage(sh, is_full(sh))?;

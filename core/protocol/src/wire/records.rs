@@ -1,7 +1,7 @@
 //! The record data of Produce, Fetch and FetchSnapshot, which brokers can pass on without decoding.
 
 use bytes::{Bytes, BytesMut};
-use lab_common::part::Part;
+use lab_common::{checked_assert, part::Part};
 
 use super::{
     primitive::{DecodeError, EncodeError, Format, Reader, Value, Writer},
@@ -38,7 +38,7 @@ impl Records {
 
     /// Returns the record data as one buffer, which is empty for null.
     ///
-    /// The data must be in memory. A `Part::File`, which only outgoing messages contain, panics in debug builds and is
+    /// The data must be in memory. A `Part::File`, which only outgoing messages contain, panics in checked builds and is
     /// skipped in release builds.
     pub fn bytes(&self) -> Bytes {
         match self {
@@ -49,7 +49,7 @@ impl Records {
                 for part in parts {
                     match part {
                         Part::Bytes(bytes) => whole.extend_from_slice(bytes),
-                        Part::File(_) => debug_assert!(false, "record data in a file has no bytes here"),
+                        Part::File(_) => checked_assert!(false, "record data in a file has no bytes here"),
                     }
                 }
                 whole.freeze()

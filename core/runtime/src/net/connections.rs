@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use lab_common::{
+    checked_assert,
     id::{ConnId, EventId, NodeId},
     sorted::{SortedMap, SortedSet},
 };
@@ -334,7 +335,7 @@ impl<C: Default> Connections<C> {
     /// response.
     pub fn done(&mut self, ctx: &mut Ctx, conn: ConnId) {
         let Some(c) = self.conns.get_mut(&conn) else { return };
-        debug_assert!(c.busy, "a request must complete exactly once");
+        checked_assert!(c.busy, "a request must complete exactly once");
         c.busy = false;
         c.last_active = ctx.now.mono;
         if c.muted {

@@ -41,7 +41,7 @@ impl Raft {
         self.save_committed(ctx.disk);
         self.finish_shutdown();
         self.note_role_timer();
-        if cfg!(debug_assertions) {
+        if lab_common::checked::IS_CHECKED {
             self.assert_invariants();
         }
     }

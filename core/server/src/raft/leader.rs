@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use lab_common::{
-    bug,
+    bug, checked_assert,
     id::{NodeId, Uuid},
     sorted::{SortedMap, SortedSet},
     work,
@@ -292,7 +292,7 @@ impl Raft {
     }
 
     pub(super) fn raise_high_watermark(&mut self, ctx: &mut Ctx<'_>, offset: i64) {
-        debug_assert!(offset <= self.log.end_offset());
+        checked_assert!(offset <= self.log.end_offset());
         if self.high_watermark.is_none_or(|known| offset > known) {
             self.high_watermark = Some(offset);
             ctx.out.trace(|| EventKind::MetadataHighWatermark { offset });

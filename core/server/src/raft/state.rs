@@ -10,6 +10,7 @@
 //! A higher epoch from any node moves every role to Unattached, or to Follower if the leader is known.
 
 use lab_common::{
+    checked_assert,
     id::{Endpoint, NodeId},
     sorted::SortedSet,
 };
@@ -317,7 +318,7 @@ impl Raft {
     /// Moves this replica to the higher `epoch`, in the `Unattached` role, because it does not know that epoch's
     /// leader.
     pub(super) fn become_unattached(&mut self, ctx: &mut Ctx<'_>, epoch: i32) {
-        debug_assert!(epoch > self.election.epoch);
+        checked_assert!(epoch > self.election.epoch);
         // Keep a running election timer, so that new epochs cannot postpone an election forever.
         let deadline = match &self.role {
             _ if !self.is_voter => Time::MAX,
@@ -333,7 +334,7 @@ impl Raft {
     /// Makes this replica a follower of `leader` in `epoch`. If the replica has already voted in that epoch, the vote
     /// stays recorded, so that the replica cannot vote a second time.
     pub(super) fn become_follower(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: NodeId) {
-        debug_assert!(leader != self.config.node_id);
+        checked_assert!(leader != self.config.node_id);
         let voted = if epoch == self.election.epoch { self.election.voted } else { None };
         let role = self.follower();
         self.transition_to(ctx, ElectionState { epoch, leader: Some(leader), voted }, role);

@@ -131,7 +131,6 @@ impl ReplicaManager {
     /// progress. The response is queued for `take_responses`, either now or once there is enough data or `max_wait_ms`
     /// has passed.
     pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
-        #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.assert_idle_unchanged(ctx.disk, image, &plan));
         self.leader_quota.measure(ctx.now.mono);
         if let Some(replica) = plan.replica.filter(|_| self.has_doubts) {
@@ -382,7 +381,6 @@ impl ReplicaManager {
 
     /// Asserts that the partitions which the fetch session skips as idle have no new records, offsets or errors to
     /// report.
-    #[cfg(debug_assertions)]
     fn assert_idle_unchanged(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) {
         for planned in self.sessions.idle_partitions(plan.session.id) {
             let read = self.read_partition(disk, image, plan, planned, i32::MAX, true);

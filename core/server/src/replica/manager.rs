@@ -356,7 +356,6 @@ impl ReplicaManager {
     /// Records that a partition's log or high watermark has changed. Marks the checkpoint files as out of date, and
     /// notifies the replica fetchers and fetch sessions.
     pub(super) fn changed(&mut self, key: PartitionKey) {
-        #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.partitions.get(&key).into_iter().for_each(Partition::assert_invariants));
         self.changed.insert(key);
         self.mark_fetch_changed(key);

@@ -439,7 +439,6 @@ impl Partition {
 
     /// Asserts the invariants that must hold after every change. The simulator's checkers would detect a violation
     /// later, but these assertions identify the step that caused it.
-    #[cfg(debug_assertions)]
     pub(super) fn assert_invariants(&self) {
         if self.offline.is_some() {
             return;

@@ -1,9 +1,16 @@
-//! This broker's replicas, keyed by topic and partition. Debug builds count accesses, so that tests can detect work
+//! This broker's replicas, keyed by topic and partition. Checked builds count accesses, so that tests can detect work
 //! that wrongly grows with the number of partitions.
 
-use std::ops::{Index, RangeBounds};
+use std::{
+    cell::Cell,
+    ops::{Index, RangeBounds},
+};
 
-use lab_common::sorted::{SortedMap, SortedSet};
+use lab_common::{
+    checked::IS_CHECKED,
+    sorted::{SortedMap, SortedSet},
+    work,
+};
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
@@ -91,35 +98,29 @@ impl Index<&PartitionKey> for Partitions {
     }
 }
 
-#[cfg(not(debug_assertions))]
-fn count_access() {}
+thread_local! {
+    static ACCESSES: Cell<u64> = const { Cell::new(0) };
+}
 
-#[cfg(debug_assertions)]
-pub use counting::{access_count, count_access, uncounted};
-
-#[cfg(debug_assertions)]
-mod counting {
-    use std::cell::Cell;
-
-    thread_local! {
-        static ACCESSES: Cell<u64> = const { Cell::new(0) };
-    }
-
-    pub fn count_access() {
+#[inline(always)]
+pub fn count_access() {
+    if IS_CHECKED {
         ACCESSES.set(ACCESSES.get() + 1);
     }
+}
 
-    /// Returns how many times this thread has accessed a partition. Tests use it to detect work that grows with the
-    /// number of partitions.
-    pub fn access_count() -> u64 {
-        ACCESSES.get()
-    }
+/// Returns how many times this thread has accessed a partition. Tests use it to detect work that grows with the number
+/// of partitions.
+pub fn access_count() -> u64 {
+    ACCESSES.get()
+}
 
-    /// Runs `check` without increasing `access_count`, so that debug assertions do not distort the tests that count
-    /// partition accesses.
-    pub fn uncounted(check: impl FnOnce()) {
+/// Runs `check` only in a checked build, and without increasing `access_count`.
+#[inline(always)]
+pub fn uncounted(check: impl FnOnce()) {
+    work::debug_check(|| {
         let before = access_count();
-        lab_common::work::debug_check(check);
+        check();
         ACCESSES.set(before);
-    }
+    });
 }

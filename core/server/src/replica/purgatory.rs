@@ -9,6 +9,7 @@
 //! `manager.rs` calls when a partition changes.
 
 use lab_common::{
+    checked_assert,
     id::{ConnId, Token, TopicPartition},
     sorted::{SortedMap, SortedSet},
 };
@@ -148,7 +149,7 @@ impl Purgatory {
         self.last_id += 1;
         self.deadlines.insert((deadline, self.last_id));
         let before = self.by_conn.insert(conn, self.last_id);
-        debug_assert!(before.is_none(), "a connection has one request at a time");
+        checked_assert!(before.is_none(), "a connection has one request at a time");
         self.last_id
     }
 

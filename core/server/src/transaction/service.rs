@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use lab_common::id::TopicPartition;
+use lab_common::{checked_assert, id::TopicPartition};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     machine::{Ctx, Now, Time},
@@ -132,7 +132,7 @@ impl TransactionCoordinator {
             Err(error) => self.runtime.emit(Effect::Answer(asker, Err(error))),
             Ok(_) => {
                 let served = self.runtime.serve(ctx, image, partition, |shard, env| step(shard, env, asker));
-                debug_assert!(served.is_ok(), "the partition was just checked to be active");
+                checked_assert!(served.is_ok(), "the partition was just checked to be active");
             }
         }
     }

@@ -105,7 +105,7 @@ impl Cluster {
             // The minimum leaves out what happens only once, such as opening a file.
             (0..3).map(|_| work::measure(|| operation(self))).min().unwrap()
         });
-        assert!(few > 0, "work is counted only with debug assertions");
+        assert!(few > 0, "work is counted only in a checked build");
         // A single scan would add one unit for each item.
         assert!(many < few + (MANY - FEW) as u64 / 2, "{few} units with {FEW} items, {many} with {MANY}");
     }

@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use lab_common::{id::TopicPartition, sorted::SortedMap};
+use lab_common::{checked_assert, id::TopicPartition, sorted::SortedMap};
 
 use super::{FetchedRecord, PollingConfig};
 use crate::client::OffsetAndEpoch;
@@ -34,7 +34,7 @@ struct Task {
 
 impl Pool {
     pub(in crate::client) fn submit(&mut self, records: &[FetchedRecord], slow_value: Option<&str>) {
-        debug_assert!(self.tasks.is_empty(), "the application polls only when its workers are idle");
+        checked_assert!(self.tasks.is_empty(), "the application polls only when its workers are idle");
         self.finished.clear();
         self.tasks.extend(records.iter().map(|record| Task {
             place: (record.partition.clone(), record.offset),

@@ -27,7 +27,7 @@ use crate::{
     share::{ShareError, messages::grouped, partition::Holder, sessions::SessionKey, settings::ShareSettings},
 };
 
-/// The most pending requests with which debug builds look for a missed wake-up in each poll.
+/// The most pending requests with which checked builds look for a missed wake-up in each poll.
 const CHECKED_REQUESTS_MAX: usize = 8;
 
 #[derive(Clone, Debug)]

@@ -4,6 +4,7 @@
 use std::ops::Bound;
 
 use lab_common::{
+    checked_assert,
     id::ConnId,
     sorted::{SortedMap, SortedSet},
 };
@@ -70,7 +71,7 @@ impl SharePurgatory {
             self.deadlines.insert((plan.deadline, turn.conn));
         }
         let previous = self.requests.insert(turn.conn, request);
-        debug_assert!(previous.is_none(), "a connection has one request at a time");
+        checked_assert!(previous.is_none(), "a connection has one request at a time");
     }
 
     pub fn remove(&mut self, conn: ConnId) -> Option<PendingShare> {

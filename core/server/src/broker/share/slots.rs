@@ -1,7 +1,10 @@
 //! The table of the share-partitions that this broker leads. Mutable access makes a share-partition active until the
 //! end of the next poll. The broker visits only the active ones, and finds the others by their timers and replicas.
 
-use lab_common::sorted::{SortedMap, SortedSet};
+use lab_common::{
+    checked_assert,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::machine::Time;
 
 use super::dead_letters::Job;
@@ -71,7 +74,7 @@ impl Slots {
         let was_inactive = self.active.insert(share.clone());
         if was_inactive && let Some(at) = slot.deadline() {
             let had_timer = self.timers.remove(&(at, share.clone()));
-            debug_assert!(had_timer, "{share:?} has changed without becoming active");
+            checked_assert!(had_timer, "{share:?} has changed without becoming active");
         }
         self.changed.insert(share);
         Some(slot)

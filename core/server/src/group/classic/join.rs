@@ -196,7 +196,7 @@ impl ClassicGroup {
             State::Stable if self.select_protocol() == self.protocol => {
                 // No rebalance is needed, but the new member id must be persisted before the response is sent.
                 let (key, value) = self.to_record(&self.assignments());
-                debug_assert!(version >= 5, "instance ids came with version 5");
+                lab_common::checked_assert!(version >= 5, "instance ids came with version 5");
                 env.append(vec![GroupRecord::Group(key, Some(value))], Continuation::StaticRejoin(Box::new(rejoin)));
                 Ok(())
             }

@@ -9,6 +9,7 @@ mod stall;
 use std::ops::Bound;
 
 use lab_common::{
+    checked_assert,
     id::{ConnId, NodeId, Uuid},
     sorted::{SortedMap, SortedSet},
 };
@@ -239,7 +240,7 @@ impl ReplicaManager {
         self.unfollow(key);
         let serving = self.partitions.get(&key).filter(|p| p.offline.is_none());
         let Some(leader) = serving.and_then(Partition::source) else { return };
-        debug_assert_ne!(leader, self.local);
+        checked_assert!(leader != self.local);
         self.fetchers.entry(leader).or_insert_with(|| Fetcher::new(&self.config, leader)).follow(key);
     }
 

@@ -183,14 +183,12 @@ impl Session {
         self.resting.keys().copied()
     }
 
-    #[cfg(debug_assertions)]
     pub(super) fn was_sent(&self, planned: &PlannedPartition, data: &PartitionData) -> bool {
         let cached = self.index.get(&self.key(planned)).and_then(|order| self.order.get(order));
         let reported = cached.map(|cached| (cached.high_watermark, cached.log_start_offset));
         reported == Some((data.high_watermark, data.log_start_offset))
     }
 
-    #[cfg(debug_assertions)]
     pub(super) fn idle_partitions(&self) -> impl Iterator<Item = &PlannedPartition> {
         self.resting.values().map(|order| &self.order[order].planned)
     }

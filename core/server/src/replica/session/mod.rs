@@ -249,14 +249,12 @@ impl Sessions {
     }
 
     /// Returns the partitions that fetch session `id` skips because its fetcher is up to date on them.
-    #[cfg(debug_assertions)]
     pub fn idle_partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
     /// Whether the fetch session `context` last sent the same high watermark and log start offset as in `data` for the
     /// partition `planned`.
-    #[cfg(debug_assertions)]
     pub fn was_sent(&self, context: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&context.id).is_some_and(|session| session.was_sent(planned, data))
     }

@@ -2,7 +2,10 @@
 
 use std::cmp::Reverse;
 
-use lab_common::id::{ConnId, Token};
+use lab_common::{
+    checked_assert,
+    id::{ConnId, Token},
+};
 use lab_runtime::{
     command::Command,
     job::JobResult,
@@ -109,7 +112,7 @@ impl World {
             return false;
         }
         let Some(Reverse(Entry { at, what, .. })) = self.queue.pop() else { return false };
-        debug_assert!(at >= self.now, "an entry was scheduled in the past");
+        checked_assert!(at >= self.now, "an entry was scheduled in the past");
         self.now = self.now.max(at);
         // A flush of thousands of small segments completes in one instant, but time has passed since it began.
         let took_time = matches!(what, ScheduledTask::Synced { .. }) && self.scenario.fsync_us >= 1000;
