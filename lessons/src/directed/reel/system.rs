@@ -100,7 +100,7 @@ impl Occasion<'_> {
             EventKind::Appended { base_offset, last_offset, .. } if frame.channel == Channel::Write => {
                 (self.tiles(partition, frame.receiver, base_offset..=last_offset), self.actor(frame.sender)?, &*station)
             }
-            EventKind::RecordsRead { from, to, .. } if !self.is_reading_back() => {
+            EventKind::RecordsRead { from, to, .. } if !self.is_reading_back() && !self.is_share_consumer() => {
                 (self.tiles(partition, frame.sender, from..=to), &*station, self.actor(frame.receiver)?)
             }
             _ => return None,
@@ -116,6 +116,12 @@ impl Occasion<'_> {
         let event = self.entry.event;
         topologies(&self.cx.before(event.at).view)
             .any(|(it, topology)| it.consumer.id == event.node && topology.position.is_some())
+    }
+
+    /// Whether the event is a share group member's, whose records have already flown when they were acquired.
+    fn is_share_consumer(&self) -> bool {
+        let event = self.entry.event;
+        self.cx.before(event.at).view.consumers().any(|it| it.id == event.node && it.share.is_some())
     }
 
     /// Returns the record that a leader appends to a share group's dead-letter topic (KIP-1191).

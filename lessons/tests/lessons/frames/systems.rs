@@ -63,13 +63,23 @@ fn assert_says(system: &System, expected: &str) {
     assert!(text.contains(expected), "{expected:?} is not in:\n{text}");
 }
 
+/// Returns the flights of a step in which one thing flies at a time.
+fn legs(frames: &[(Rc<System>, Frame)]) -> Vec<String> {
+    let mut flights = Vec::from_iter(frames.iter().map(|(_, frame)| frame.travelling().next()));
+    flights.dedup();
+    flights.into_iter().flatten().map(|flight| text::flight(flight).replace("system/", "")).collect()
+}
+
+#[test]
+fn an_acquired_record_flies_to_its_worker_once() {
+    let legs = legs(&frames_of("share-groups", "reject"));
+    assert_eq!(legs.iter().filter(|leg| leg.starts_with("corrupt: jobs-0 -> ")).count(), 1, "{legs:?}");
+}
+
 #[test]
 fn the_relay_carries_a_row_out_of_the_transaction() {
     let frames = frames_of("outbox", "relay");
-    let flights = frames.iter().flat_map(|(_, frame)| frame.travelling());
-    let mut legs = Vec::from_iter(flights.map(|flight| text::flight(flight).replace("system/", "")));
-    legs.dedup();
-    assert_eq!(legs, ["12.50: outbox -> T2", "12.50: T2 -> events-0", "12.50: events-0 -> T3"]);
+    assert_eq!(legs(&frames), ["12.50: outbox -> T2", "12.50: T2 -> events-0", "12.50: events-0 -> T3"]);
 
     let atomic = frames[0].0.stations.iter().filter(|station| station.is_atomic);
     assert_eq!(Vec::from_iter(atomic.map(|station| &station.name)), ["orders", "outbox"]);
