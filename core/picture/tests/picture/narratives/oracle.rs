@@ -1,7 +1,7 @@
 //! Checks the words of narratives against the trace, the views, the simulator's history checker and counterfactual runs.
 //! It shares no causal rule with the code under test.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::RangeInclusive};
 
 use lab_common::time::Time;
 use lab_picture::narrative::{HarmKind, Narrative, Step};
@@ -199,21 +199,27 @@ impl<'a> Oracle<'a> {
     }
 
     /// Whether the action at `acted` makes the difference to `effect`: in the whole run or, where another action would
-    /// have had the same effect, in a run without one of the others or without all later ones.
+    /// have had the same effect, in a run without one of the others or without all later ones. There the effect may
+    /// come sooner, as when a paused member's session is no longer restarted by its coordinator's move.
     fn is_cause(&mut self, acted: Time, effect: &str, at: Time) -> bool {
         let mut all: Vec<Time> = self.run.world.actions().iter().map(|(at, _)| *at).collect();
         all.dedup();
         let without = |times: &[Time], time: Time| times.iter().copied().filter(|it| *it != time).collect::<Vec<_>>();
-        if !self.happens(without(&all, acted), effect, at) {
+        if !self.happens(without(&all, acted), effect, at..=at) {
             return true;
         }
 
         let earlier = all.iter().copied().filter(|it| *it <= acted).collect();
         let mut contexts = [earlier].into_iter().chain(all.iter().map(|other| without(&all, *other)));
-        contexts.any(|kept| !self.happens(without(&kept, acted), effect, at) && self.happens(kept, effect, at))
+        contexts.any(|kept| {
+            let differs = |this: &mut Self, span: RangeInclusive<Time>| {
+                !this.happens(without(&kept, acted), effect, span.clone()) && this.happens(kept.clone(), effect, span)
+            };
+            differs(self, at..=at) || differs(self, acted..=at)
+        })
     }
 
-    fn happens(&mut self, kept: Vec<Time>, wanted: &str, at: Time) -> bool {
+    fn happens(&mut self, kept: Vec<Time>, wanted: &str, span: RangeInclusive<Time>) -> bool {
         let effects = self.forks.entry(kept).or_insert_with_key(|kept| {
             let mut world = self.start.clone();
             let mut effects = Vec::new();
@@ -235,7 +241,8 @@ impl<'a> Oracle<'a> {
             }
             effects
         });
-        effects.iter().any(|(time, effect)| effect == wanted && time.as_ms().abs_diff(at.as_ms()) <= JITTER_MS)
+        let span_ms = span.start().as_ms().saturating_sub(JITTER_MS)..=span.end().as_ms() + JITTER_MS;
+        effects.iter().any(|(time, effect)| effect == wanted && span_ms.contains(&time.as_ms()))
     }
 
     fn before(&self, time: Time) -> &'a Moment {

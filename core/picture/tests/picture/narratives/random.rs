@@ -19,18 +19,24 @@ const SCENARIOS: [&str; 6] = [
     "shop,P1.acks=1",
 ];
 
+/// A seed in which a later action both delays an effect and would have caused it alone.
+const DELAYED_EFFECT: u64 = 535;
+
 #[test]
 fn every_narrative_agrees_with_the_trace_and_the_history_checker() {
-    let seeds = std::env::var("NARRATIVE_SEEDS").unwrap_or("0..10".into());
-    let (first, end) = seeds.split_once("..").expect("a range, such as 0..100");
-
     let mut failures = Vec::new();
-    for seed in first.parse::<u64>().unwrap()..end.parse().unwrap() {
+    for seed in seeds() {
         if let Err(why) = check(seed) {
             failures.push(format!("seed {seed}: {why}"));
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+}
+
+fn seeds() -> Vec<u64> {
+    let Ok(seeds) = std::env::var("NARRATIVE_SEEDS") else { return (0..10).chain([DELAYED_EFFECT]).collect() };
+    let (first, end) = seeds.split_once("..").expect("a range, such as 0..100");
+    (first.parse().unwrap()..end.parse().unwrap()).collect()
 }
 
 fn check(seed: u64) -> Result<(), String> {
