@@ -1,6 +1,6 @@
 //! Directed lessons: every step of each is walked by keyboard, played on a stepped clock, and laid out in four windows.
 //!
-//! A run walks [`SAMPLE`], and a full run every lesson. `LESSON=NAME,NAME`, `LESSON=core` or `LESSON=all` selects others.
+//! A run walks the core path, and a full run every lesson. `LESSON=NAME,NAME` or `LESSON=all` selects others.
 //!
 //! A lesson fails if anything overlaps, is cut or is out of view, if a button cannot be hit, if a result names a value
 //! that is not in the picture's visible text, or if a goal is not met at the end. On the phone, the page scrolls, and
@@ -14,9 +14,6 @@ use crate::{
     page::{CLOCK, Page},
     server::{Server, skip},
 };
-
-/// Lessons of the core path with different kinds of rows: messages, logs, replicas, groups, lanes and a system.
-const SAMPLE: &str = "first-record,kill-the-leader,lost-answer,groups-share-partitions,commit-after,poison-pill";
 
 const PHONE: (u32, u32) = (390, 664);
 const LAPTOP: (u32, u32) = (1366, 650);
@@ -68,9 +65,9 @@ async fn walk(first: usize) {
     page.emulate_display(1280, 720, STILL).await;
     let chosen = std::env::var("LESSON").ok().or_else(|| crate::is_full_run().then(|| "all".into()));
     if chosen.is_none() {
-        skip::unavailable("--full for the other lessons");
+        skip::unavailable("--full for the lessons outside the core path");
     }
-    let is_chosen = |lesson: &Lesson| match chosen.as_deref().unwrap_or(SAMPLE) {
+    let is_chosen = |lesson: &Lesson| match chosen.as_deref().unwrap_or("core") {
         "all" => true,
         "core" => course::is_core(&lesson.name),
         names => names.split(',').any(|name| name == lesson.name),

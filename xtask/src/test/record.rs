@@ -14,7 +14,7 @@ const PAGE: &str = "tests";
 const HEADER: [&str; 5] = ["Stage", "Commit", "Outcome", "Seconds", "Skipped checks"];
 
 /// The sources of the binary and the page, as git pathspecs. The committed module follows from the others.
-const PRODUCT: [&str; 11] = [
+const PRODUCT: [&str; 12] = [
     "Cargo.lock",
     "Cargo.toml",
     "core",
@@ -23,6 +23,7 @@ const PRODUCT: [&str; 11] = [
     "static",
     "web",
     ":!web/module",
+    ":!web/js/journeys",
     ":!*/tests/*",
     ":!*/testdata/*",
     ":!*/README.md",

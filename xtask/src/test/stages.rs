@@ -27,9 +27,6 @@ const GIT_TEST: &str = "results::tests::a_changed_checkout_has_no_origin";
 /// `cargo test` does not run.
 const ALL_TARGETS: [&str; 2] = ["--all-targets", "--test=*"];
 
-/// The journeys that WebKit runs without `--full`. It compiles the whole module at each load, which makes it slow.
-const WEBKIT_SAMPLE: [&str; 3] = ["lesson", "challengeSolved", "offlineAfterOneDownload"];
-
 /// Makes glibc's allocator keep more freed blocks for each thread. Simulations otherwise spend a quarter of their time in
 /// it. Stages with real nodes leave it alone, because they check memory.
 fn tune_allocator(sh: &Shell) {
@@ -252,11 +249,7 @@ pub(super) fn journeys(sh: &Shell) -> Result<Vec<Skip>> {
     let mut skips = Vec::new();
     let mut has_run = false;
     for (browser, programs) in browsers {
-        let is_sampled = browser == "webkit" && !is_full(sh);
-        let names: &[&str] = if is_sampled { &WEBKIT_SAMPLE } else { &[] };
-        skips.extend(is_sampled.then(|| Skip::left_to_full("the other journeys in webkit")));
-
-        let run = || Ok(cmd!(sh, "node web/js/journeys/main.js {binary} {browser} {names...}").run()?);
+        let run = || Ok(cmd!(sh, "node web/js/journeys/main.js {binary} {browser}").run()?);
         has_run |= run_or_skip(&format!("the journeys in {browser}"), programs, &mut skips, run)?;
     }
     Ok(skipped_unless(has_run, skips))
