@@ -6,7 +6,10 @@ use super::{
     AbortedTxn, Inspection, Log, LogConfig, OpenFrom, files,
     salvage_tests::{DIR, TOPIC, batch, config},
 };
-use crate::disk::{Disk, MemDisk};
+use crate::{
+    disk::{Disk, MemDisk},
+    disposal::Evidence,
+};
 
 /// Returns a disk with a closed log of `batches`. The leader epoch changes at offset 4.
 fn written(config: LogConfig, batches: impl Iterator<Item = bytes::Bytes>) -> MemDisk {
@@ -224,6 +227,20 @@ fn remove_with_all_files(disk: &mut MemDisk, base_offset: i64) {
     for (path, _) in disk.image().iter().filter(|(path, _)| path.starts_with(&files::path(DIR, base_offset, ""))) {
         disk.damage(path, None);
     }
+}
+
+#[test]
+fn after_a_crash_only_its_own_deletion_explains_a_missing_first_segment() {
+    let holes_with_deleted = |base_offset| {
+        let mut disk = plain();
+        files::mark_deleted(&mut disk, DIR, base_offset, Evidence::Retention).unwrap();
+        if base_offset > 0 {
+            remove_with_all_files(&mut disk, 0);
+        }
+        holes(&open(&mut disk, false).0)
+    };
+    assert_eq!(holes_with_deleted(0), [], "retention was deleting it");
+    assert_eq!(holes_with_deleted(3), [(0, 6)], "compaction had merged the next segment into it");
 }
 
 #[test]

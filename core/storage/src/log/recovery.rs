@@ -166,7 +166,10 @@ impl Log {
             checkpointed_start = checkpointed_start.min(stored_start);
             let start = from.log_start_offset.max(stored_start);
             let first = self.segments[0].base_offset;
-            let is_deleting = !from.clean_shutdown && deleted.iter().any(|base| *base < first);
+            // A crash can interrupt the deletion of the segment that has `start`. Compaction deletes only later ones.
+            let is_deleting = !from.clean_shutdown
+                && deleted.iter().any(|base| *base <= start)
+                && orphans.iter().all(|base| *base >= first);
             if start < first && !is_tiered && !is_deleting && !bug!(ShortLogTrusted) {
                 self.replace_missing_start(disk, start)?;
                 recovery.known_offsets.push(start);
