@@ -1,13 +1,8 @@
 //! Real brokers repair damaged logs from each other, and delete what they no longer need to keep.
 
-use std::fs;
-
 use serde_json::Value;
 
-use super::{
-    damage::{COMBINED, Home},
-    lab::until,
-};
+use super::{damage::Home, lab::until};
 
 const PAIR: &str = "--brokers=2 --controllers=1";
 
@@ -51,13 +46,13 @@ fn a_damaged_leader_serves_the_rest_until_a_stale_replica_fills_its_holes() {
 #[test]
 #[cfg(target_os = "linux")]
 fn a_segment_that_is_emptied_after_a_kill_costs_no_later_one() {
-    let home = Home::new(COMBINED);
+    let home = Home::new(super::damage::COMBINED);
     let _cluster = home.up();
     home.create("t", 1);
     produce(&home, &["one", "two", "three", "four", "five"]);
     home.run("kill 1");
 
-    fs::write(home.path(&segment(1, 2)), "").unwrap();
+    std::fs::write(home.path(&segment(1, 2)), "").unwrap();
     home.run("start 1 --wait");
     home.await_log(1, "no segment has the offsets 2 to 3");
     home.await_records("t", "one\ntwo\nfive\n");
