@@ -1,5 +1,7 @@
 //! The last fault of a run with safeguards: damage to any files or directories of the stopped cluster (`survival`).
 
+use std::collections::BTreeSet;
+
 use lab_common::{id::NodeId, random, sorted::SortedSet};
 use lab_runtime::{
     command::AdminCommand,
@@ -12,7 +14,7 @@ use crate::{
     program::Process,
     sim::{
         paths::ROOT,
-        survival::{Conditions, Damage, Stopped, is_checked},
+        survival::{Conditions, Damage, Stopped, is_checked, partly_removed},
     },
 };
 
@@ -40,7 +42,10 @@ impl Fuzz {
             return Ok(());
         }
         self.keep_all_records()?;
+        let mut removed = BTreeSet::new();
         if self.rng.u8(..3) == 0 {
+            // The broker that stays behind may lead again, and may have compacted further than the others.
+            removed = partly_removed(&self.world);
             self.leave_broker_behind().ok_or("stopped before the end")?;
         }
 
@@ -50,7 +55,8 @@ impl Fuzz {
             has_second_damage: self.rng.u8(..3) == 0,
             only_records: false,
         };
-        let stopped = Stopped::after(&mut self.world, conditions);
+        let mut stopped = Stopped::after(&mut self.world, conditions);
+        stopped.excuse(&removed);
         self.faults += 1;
         while self.world.halted().is_none() {
             let damage = Damage::random(&self.world, &self.servers(), &mut self.rng);

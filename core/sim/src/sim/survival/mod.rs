@@ -166,6 +166,11 @@ impl Stopped {
         stopped
     }
 
+    /// No longer requires that `records` are served.
+    pub(super) fn excuse(&mut self, records: &BTreeSet<Record>) {
+        self.committed.values_mut().for_each(|committed| committed.retain(|record| !records.contains(record)));
+    }
+
     /// Runs one trial in the stopped `world`. Returns `None` if `damage` would change nothing.
     pub(super) fn trial(
         &self,
@@ -319,6 +324,19 @@ impl Stopped {
         }
         unserved
     }
+}
+
+/// Returns the records that compaction or retention has removed from only some of their in-sync replicas.
+pub(super) fn partly_removed(world: &World) -> BTreeSet<Record> {
+    let mut removed = BTreeSet::new();
+    for partition in world.view().headline().into_iter().map(|it| it.partition) {
+        let logs: Vec<_> = partition.isr.iter().map(|id| records::served(world, &partition.name, *id)).collect();
+        for log in &logs {
+            let Some(last) = log.last() else { continue };
+            removed.extend(logs.iter().flat_map(|other| other.range(..last)).filter(|record| !log.contains(record)));
+        }
+    }
+    removed
 }
 
 /// Whether the records of `topic` are checked. The other internal topics delete records by themselves.
