@@ -177,7 +177,7 @@ impl Committed {
             if leads && log.end == high_watermark {
                 log.transactions.check_last_stable_offset(partition, found);
             }
-            if log.end > end.max(known.losses.committed_at_exit(partition.key)) && !leads && !led {
+            if log.end > end.max(known.losses.committed_unread(partition.key)) && !leads && !led {
                 let detail =
                     format!("{} on {id}: {high_watermark}, but its leaders committed only {end}", partition.name);
                 found.add("a follower's high watermark is its leader's", detail);

@@ -49,8 +49,8 @@ pub(in crate::sim) struct Losses {
     inherited: SortedMap<PartitionKey, Vec<(i32, Range<i64>)>>,
     /// The leader epoch in which the checkers last took the log of an unclean leader, and where that epoch started.
     accepted: SortedMap<PartitionKey, (i32, i64)>,
-    /// The highest high watermark with which a leader has exited since the last unclean election.
-    at_exit: SortedMap<PartitionKey, i64>,
+    /// The highest high watermark since the last unclean election of a leader whose log could not be read.
+    unread: SortedMap<PartitionKey, i64>,
     /// The unclean elections of `cuts`, keyed by topic name and partition instead of topic id. The client and
     /// coordinator checks know partitions only by name.
     lost: SortedMap<TopicPartition, Vec<Loss>>,
@@ -125,16 +125,16 @@ impl Losses {
         }
     }
 
-    /// Notes the high watermarks with which broker `id` exits. Its last flush can commit records in that step, after which
-    /// the other checkers cannot read its logs.
-    pub(in crate::sim) fn exited(&mut self, id: NodeId, broker: &Broker) {
-        for partition in broker.replicas().partitions().filter(|it| it.registration.leader() == Some(id)) {
-            raise(&mut self.at_exit, &partition.key, partition.high_watermark());
+    /// Notes the high watermarks of `replicas` on broker `id`, whose logs the other checkers cannot read. A last flush can
+    /// commit records as the broker exits, or after their log directory has failed.
+    pub(in crate::sim) fn unreadable<'a>(&mut self, id: NodeId, replicas: impl Iterator<Item = &'a Partition>) {
+        for partition in replicas.filter(|it| it.registration.leader() == Some(id)) {
+            raise(&mut self.unread, &partition.key, partition.high_watermark());
         }
     }
 
-    pub(super) fn committed_at_exit(&self, key: PartitionKey) -> i64 {
-        self.at_exit.get(&key).copied().unwrap_or(0)
+    pub(super) fn committed_unread(&self, key: PartitionKey) -> i64 {
+        self.unread.get(&key).copied().unwrap_or(0)
     }
 
     /// Notes the partitions for which `frame` requests an unclean election, directly or through a broker.
@@ -303,7 +303,7 @@ impl Losses {
     }
 
     pub(super) fn cut(&mut self, name: &TopicPartition, key: PartitionKey, epoch: i32, at: i64) {
-        self.at_exit.remove(&key);
+        self.unread.remove(&key);
         let loss = Loss { leader_epoch: epoch, from: at, scope: self.progress.clone() };
         self.lost.entry(name.clone()).or_default().push(loss);
         self.pending.remove(&key);

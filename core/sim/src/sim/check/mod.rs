@@ -322,6 +322,7 @@ impl Checks {
             self.rewinds.topic_recreated(&partition, broker);
         }
         self.losses.broker(broker, changed);
+        self.losses.unreadable(id, changed.iter().copied().filter(|partition| partition.offline.is_some()));
         self.accept_unclean_losses(id, changed, disk, found);
         self.leadership.broker(id, changed, found);
         for partition in changed {

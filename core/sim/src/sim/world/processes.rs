@@ -178,7 +178,7 @@ impl World {
     pub(super) fn handle_exit(&mut self, ix: NodeIndex) {
         self.check_faults(ix);
         if let (Some(checks), Some(Process::Broker(broker))) = (&mut self.checks, &self.nodes[ix].process) {
-            checks.losses.exited(self.nodes[ix].id, broker);
+            checks.losses.unreadable(self.nodes[ix].id, broker.replicas().partitions());
         }
         if let Some(recorder) = &mut self.nodes[ix].recorder {
             recorder.end();
