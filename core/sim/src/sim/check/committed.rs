@@ -475,7 +475,7 @@ impl CommittedLog {
         self.batches.insert(at, identity);
         self.end = header.next_offset();
         self.transactions.committed(batch);
-        self.outputs.committed(batch);
+        self.outputs.committed(batch, partition.log.log_start_offset());
         if header.has_producer_id() {
             let leader = known.ledger.leader_in(partition.key, header.partition_leader_epoch);
             let wrote_since = |begin| {

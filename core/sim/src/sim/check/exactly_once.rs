@@ -26,6 +26,12 @@ pub(super) struct Output {
     producer_epoch: i16,
 }
 
+impl Output {
+    fn source(&self) -> (&str, &TopicPartition, i64) {
+        (&self.group, &self.input, self.offset)
+    }
+}
+
 /// Tracks the output records that consume-transform-produce applications write to one partition. Each record is tracked
 /// until its transaction ends.
 #[derive(Clone, Debug, Default)]
@@ -39,7 +45,8 @@ pub(super) struct Outputs {
 }
 
 impl Outputs {
-    pub(super) fn committed(&mut self, batch: &Batch) {
+    /// Adds a newly committed `batch` of a log that starts at `log_start_offset`.
+    pub(super) fn committed(&mut self, batch: &Batch, log_start_offset: i64) {
         let header = &batch.header;
         if header.is_control() {
             let Some(marker) = EndMarker::read(header, &batch.records_bytes()) else { return };
@@ -54,7 +61,12 @@ impl Outputs {
             });
             let outputs: Vec<Output> = outputs.collect();
             if !outputs.is_empty() {
-                self.open.entry(header.producer_id).or_default().extend(outputs);
+                // A broker that restarts forgets a producer whose records were deleted, and stores its retry again
+                // (`ProducerStateManager.truncateAndReload`). With `read_committed`, only the second copy is ever read.
+                let open = self.open.entry(header.producer_id).or_default();
+                let is_retried = |old: &Output| outputs.iter().any(|new| new.source() == old.source());
+                open.retain(|old| old.at >= log_start_offset || !is_retried(old));
+                open.extend(outputs);
             }
         }
     }
