@@ -67,11 +67,17 @@ pub fn swarm(args: &[String]) -> Result<()> {
 }
 
 /// The `fuzz` stage of `cargo xtask test`.
-pub(crate) fn stage(sh: &Shell, is_full: bool) -> Result<()> {
-    // A source tree without git has no commit, and always tries the same seeds.
-    let commit = cmd!(sh, "git rev-parse HEAD").quiet().ignore_stderr().read().unwrap_or_default();
+pub(crate) fn stage(sh: &Shell, is_full: bool, is_recorded: bool) -> Result<()> {
+    let revision = if is_recorded {
+        // A release's run must repeat a seed that failed, also at the commit that fixes it.
+        env!("CARGO_PKG_VERSION").to_owned()
+    } else {
+        // A source tree without git has no commit, and always tries the same seeds.
+        cmd!(sh, "git rev-parse HEAD").quiet().ignore_stderr().read().unwrap_or_default()
+    };
+
     for (family, seeds) in FAMILIES {
-        for range in ranges(family, if is_full { seeds } else { seeds.div_ceil(DIVISOR) }, &commit) {
+        for range in ranges(family, if is_full { seeds } else { seeds.div_ceil(DIVISOR) }, &revision) {
             fuzz(sh, &Build::Checked.binary(), family, range)?;
         }
     }
@@ -79,11 +85,11 @@ pub(crate) fn stage(sh: &Shell, is_full: bool) -> Result<()> {
 }
 
 /// Divides `seeds` into two ranges, as (first seed, count). A fifth start at 0, so that their results can be compared
-/// between commits. The others depend on the `commit`, so that each commit tries new ones.
-fn ranges(family: &str, seeds: u64, commit: &str) -> [(u64, u64); 2] {
+/// between commits. The others depend on the `revision`, so that each commit or release tries new ones.
+fn ranges(family: &str, seeds: u64, revision: &str) -> [(u64, u64); 2] {
     let fixed = seeds.div_ceil(5);
     let mut hasher = DefaultHasher::new();
-    (family, commit).hash(&mut hasher);
+    (family, revision).hash(&mut hasher);
     [(0, fixed), (fixed + hasher.finish() % 1_000_000_000, seeds - fixed)]
 }
 

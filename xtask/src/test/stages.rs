@@ -72,7 +72,7 @@ pub(super) fn module(sh: &Shell) -> Result<Vec<Skip>> {
 /// Runs the simulation fuzzer on each family of scenarios, using a binary that makes all assertions.
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
     tune_allocator(sh);
-    swarm::stage(sh, is_full(sh))?;
+    swarm::stage(sh, is_full(sh), sh.var_os(RECORD).is_some())?;
     Ok(Vec::new())
 }
 
