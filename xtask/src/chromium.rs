@@ -23,12 +23,14 @@ use crate::{
 /// a whole benchmark.
 const SCRIPT_MS: u64 = 300_000;
 
-const FLAGS: [&str; 8] = [
+const FLAGS: [&str; 9] = [
     "--headless",
     "--no-sandbox",
     "--disable-gpu",
     "--no-first-run",
     "--disable-background-networking",
+    // Chromium otherwise ignores a change of address beyond 200 in ten seconds, and the site has more plain pages.
+    "--disable-ipc-flooding-protection",
     "--disable-lcd-text",
     "--hide-scrollbars",
     "--window-size=1440,900",
