@@ -170,6 +170,18 @@ fn a_world_without_progress_halts_and_can_be_rewound() {
 }
 
 #[test]
+fn a_flush_of_thousands_of_segments_is_not_taken_for_a_loop() {
+    // Each record fills a segment, and the checkpoint after a minute syncs three files for each of its replicas.
+    let cluster = "controllers=1,brokers=3,topic t rf=3 internal.segment.bytes=300";
+    let load = "producer P1 batch.size=1 linger.ms=0,load t rate=50 size=200 from=0 by=P1";
+    for fsync_ms in [0, 2] {
+        let mut world = World::new(Scenario::parse(&format!("{cluster},fsync={fsync_ms},{load}")).unwrap(), 1);
+        world.run_for(61_000);
+        assert_eq!(world.halted(), None, "fsync={fsync_ms}");
+    }
+}
+
+#[test]
 fn a_world_that_queues_too_many_records_halts() {
     // Each producer fills its buffer while it waits for a broker that is down.
     let loads = (1..=50).map(|i| format!(",producer P{i},load t rate=1 size=1000000 from=0 by=P{i}"));

@@ -112,13 +112,13 @@ impl World {
     }
 
     /// Counts the simulator step that was just taken, and halts the simulation if simulated time has stopped advancing.
-    /// A step that `took_time` cannot be part of such a loop. Also periodically checks the limits on memory, files and
+    /// A step that `cannot_loop` is not held against it. Also periodically checks the limits on memory, files and
     /// replicas.
-    pub(super) fn guard_step(&mut self, took_time: bool) {
+    pub(super) fn guard_step(&mut self, cannot_loop: bool) {
         let (guard, ms) = (&mut self.guard, self.now.as_ms());
         let allowed = (ms - guard.counted_ms).saturating_mul(STEPS_PER_MS);
         (guard.excess_steps, guard.counted_ms) =
-            (guard.excess_steps.saturating_sub(allowed) + u64::from(!took_time), ms);
+            (guard.excess_steps.saturating_sub(allowed) + u64::from(!cannot_loop), ms);
         guard.unmeasured_steps += 1;
         if guard.excess_steps > BURST_STEPS {
             self.halt(format!(

@@ -114,8 +114,8 @@ impl World {
         let Some(Reverse(Entry { at, what, .. })) = self.queue.pop() else { return false };
         checked_assert!(at >= self.now, "an entry was scheduled in the past");
         self.now = self.now.max(at);
-        // A flush of thousands of small segments completes in one instant, but time has passed since it began.
-        let took_time = matches!(what, ScheduledTask::Synced { .. }) && self.scenario.fsync_us >= 1000;
+        let is_sync = matches!(what, ScheduledTask::Synced { .. });
+        let last_entry = self.next_entry;
         match what {
             ScheduledTask::Wake { node, incarnation } => self.wake(node, incarnation),
             ScheduledTask::Arrive { conn, side } => self.arrive(conn, side),
@@ -168,7 +168,10 @@ impl World {
                 }
             }
         }
-        self.guard_step(took_time);
+
+        // A flush of thousands of small segments completes in one instant. An fsync is no part of a loop if it took
+        // time, or if it led to no further task.
+        self.guard_step(is_sync && (self.scenario.fsync_us >= 1000 || self.next_entry == last_entry));
         true
     }
 
