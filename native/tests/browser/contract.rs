@@ -210,6 +210,8 @@ async fn live_page_shows_and_makes_a_real_kill() {
         )
     };
     page.until("broker 2 alive", &process(2), |v| v == "alive").await;
+    // A broker that is killed before it is unfenced is never fenced.
+    page.until("a cluster", "lab.view().nodes.filter(n => n.broker?.fenced === false).length", |it| it == 3).await;
     let create = "kafka-lab topics create orders --partitions 3 --replication-factor 3 --bootstrap 127.0.0.1:";
     assert!(page.try_find("complementary", "Inspector").await.is_none());
     page.press_button("Inspect").await;
