@@ -79,7 +79,7 @@
     (find("form[aria-label=Question] input") ?? find(".ls-help button"))?.click();
   }
 
-  // Measures six seconds of playing, and then one second of pause.
+  // Measures six seconds of playing from the first flight on, and then one second of pause.
   async function play() {
     const [gaps, limit] = [[], performance.now() + 60000];
     let [total, flying] = [0, 0];
@@ -87,14 +87,14 @@
       const isPlaying = control("Pause");
       if (!isPlaying) keepPlaying();
       const now = await frame();
-      if (isPlaying) {
+      if (isPlaying && (gaps.length || find(".mo-flight"))) {
         gaps.push(now - last);
         total += now - last;
         flying += find(".mo-flight") ? 1 : 0;
       }
       last = now;
     }
-    if (!gaps.length) throw new Error(`${location.hash}: the scene did not play`);
+    if (!gaps.length) throw new Error(`${location.hash}: the scene drew no flight`);
     control("Pause")?.click();
     await sleep(500);
     const before = requested;
