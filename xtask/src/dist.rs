@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
-use xtask_page::page::Profile;
 
 use self::{
     options::{Options, Package},
@@ -46,7 +45,8 @@ pub(crate) fn dist(args: &[String]) -> Result<()> {
     let options = Options::parse(&flags)?;
 
     if options.has_site {
-        site::write(&sh, Profile::Dist, url.as_deref(), options.checks.then_some("--check").as_slice())?;
+        let args: &[&str] = if options.checks { &[site::DIST, "--check"] } else { &[site::DIST] };
+        site::write(&sh, url.as_deref(), args)?;
         let archive = directory().join(format!("kafka-lab-{VERSION}-site.tar.gz"));
         archive::compress(&sh, &directory(), "site", &archive)?;
         print_status(&format!("wrote {}", archive.display()));

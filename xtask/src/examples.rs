@@ -12,7 +12,7 @@ use std::path::Path;
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::{peer, peers::install};
+use crate::{install, peer};
 
 const DEV: [&str; 6] = ["dev", "--port", "0", "--topic", "orders:3", "--"];
 const RUFF: &str = "ruff>=0.14,<1";
@@ -46,7 +46,7 @@ pub const CHECKS: [(&str, &[&str], Check); 6] = [
 ];
 
 fn javascript(sh: &Shell, _: &Path) -> Result<()> {
-    Ok(cmd!(sh, "npx --yes {OXLINT} --deny-warnings xtask/src/bench/browser/scenes.js").quiet().run()?)
+    Ok(cmd!(sh, "npx --yes {OXLINT} --deny-warnings xtask/bench/src/browser/scenes.js").quiet().run()?)
 }
 
 fn node(sh: &Shell, binary: &Path) -> Result<()> {

@@ -22,8 +22,8 @@ use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{
-    bench::cluster::wait_port,
     challenges::QUICK_JVM,
+    cluster::wait_port,
     peer::{self, Peer},
     tools::{self, print_status},
 };

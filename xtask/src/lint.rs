@@ -12,8 +12,7 @@ use xshell::{Cmd, Shell, cmd};
 
 use crate::{
     challenges::{QUICK_JVM, client_jars, go_module, own_jars, postgres_python},
-    peers::install,
-    tidy,
+    install, tidy,
     tools::{self, print_status},
 };
 

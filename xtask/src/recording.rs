@@ -9,7 +9,7 @@ use std::{
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
-use crate::{bench, peer};
+use crate::{cluster, peer};
 
 /// Records the inputs of a real controller and broker for the WASM replay test, and checks that the native binary can
 /// replay them. The broker is killed and restarted once.
@@ -18,7 +18,7 @@ use crate::{bench, peer};
 pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     let dir = crate::target().join("recorded");
     sh.remove_path(&dir)?;
-    let port = bench::cluster::free_range()?;
+    let port = cluster::free_range()?;
     let bootstrap = format!("127.0.0.1:{port}");
     let http = format!("127.0.0.1:{}", peer::free_port()?);
     let mut up = Command::new(binary)

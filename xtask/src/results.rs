@@ -9,7 +9,7 @@ const METHODS: &str =
     "[Performance](../evidence/performance.md) and [Compatibility](../evidence/compatibility.md) give the methods.";
 
 /// The commit and the machine of a run. Take it before the run, because the checkout may change meanwhile.
-pub(crate) struct Origin {
+pub struct Origin {
     commit: String,
     description: String,
 }
@@ -17,12 +17,12 @@ pub(crate) struct Origin {
 impl Origin {
     /// Returns the origin of a run that was asked to record its results. Fails if the checkout has uncommitted changes,
     /// because such a run cannot be repeated.
-    pub(crate) fn now() -> Result<Self> {
+    pub fn now() -> Result<Self> {
         Self::of(&crate::root())
     }
 
     /// Returns the origin of a run that is also useful without being recorded, or else prints why it has none.
-    pub(crate) fn if_committed() -> Option<Self> {
+    pub fn if_committed() -> Option<Self> {
         Self::now().inspect_err(|error| println!("the results will not be recorded: {error:#}")).ok()
     }
 
@@ -46,13 +46,13 @@ impl Origin {
         Ok(Self { commit, description })
     }
 
-    pub(crate) fn commit(&self) -> &str {
+    pub fn commit(&self) -> &str {
         &self.commit
     }
 
     /// Replaces `docs/results/PAGE.md` with `body`, the result of `cargo xtask COMMAND`. Nothing of an earlier run
     /// stays, because figures from different commits cannot be compared.
-    pub(crate) fn record(&self, page: &str, title: &str, command: &str, body: &str) -> Result<()> {
+    pub fn record(&self, page: &str, title: &str, command: &str, body: &str) -> Result<()> {
         self.write(&crate::root().join(format!("docs/results/{page}.md")), title, command, body)
     }
 
@@ -69,7 +69,7 @@ impl Origin {
 }
 
 /// Returns a Markdown table.
-pub(crate) fn table(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {
+pub fn table(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {
     let line = |cells: Vec<String>| {
         format!("| {} |\n", cells.iter().map(|cell| cell.replace('|', "\\|")).collect::<Vec<_>>().join(" | "))
     };

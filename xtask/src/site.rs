@@ -1,42 +1,17 @@
-//! `cargo xtask site`: the application with a plain page for everything that it teaches.
-//!
-//! The application renders those pages itself, in Chromium (`web/src/pages/plain`). `capture` saves their text and
-//! pictures, `document` completes each to a file, and `crawl` checks the result.
+//! The settings of the site, which `dist` shares with the crate `xtask/site`.
 
-#[cfg(feature = "browser")]
-mod capture;
-#[cfg(feature = "browser")]
-mod crawl;
-#[cfg(feature = "browser")]
-mod document;
-#[cfg(any(feature = "browser", test))]
-mod repository;
-#[cfg(feature = "browser")]
-mod writer;
+pub mod repository;
 
 use anyhow::{Context, Result, ensure};
-use xshell::Shell;
-use xtask_page::page::Profile;
-
-use crate::tools;
+use xshell::{Shell, cmd};
 
 /// The environment variable that has the site's address if `--url` does not.
 const URL_VARIABLE: &str = "KAFKA_LAB_SITE_URL";
-/// Writes the site of `dist`. That command passes it when it needs the feature `browser`.
-const DIST: &str = "--dist";
-
-pub fn site(args: &[String]) -> Result<()> {
-    let (url, mut rest) = take_url(args)?;
-    let profile = if rest.contains(&DIST) { Profile::Dist } else { Profile::Quick };
-    rest.retain(|arg| *arg != DIST);
-    if let Some(unknown) = rest.iter().find(|arg| arg.starts_with('-') && **arg != "--check") {
-        anyhow::bail!("site has no option {unknown}; it takes --url URL, --check and paths such as errors");
-    }
-    write(&tools::shell()?, profile, url.as_deref(), &rest)
-}
+/// The option with which `xtask/site` writes the site of `dist`.
+pub const DIST: &str = "--dist";
 
 /// Returns the site's address with a final `/`, if it is set, and the other arguments.
-pub(crate) fn take_url(args: &[String]) -> Result<(Option<String>, Vec<&str>)> {
+pub fn take_url(args: &[String]) -> Result<(Option<String>, Vec<&str>)> {
     let mut rest: Vec<&str> = args.iter().map(String::as_str).collect();
     let mut url = std::env::var(URL_VARIABLE).ok().filter(|url| !url.is_empty());
     if let Some(at) = rest.iter().position(|arg| *arg == "--url") {
@@ -60,21 +35,10 @@ fn is_plain_address(url: &str) -> bool {
     is_plain && after_scheme.starts_with(|letter| letter != '/')
 }
 
-/// Writes the site. `rest` may have `--check`, and the paths to which the plain pages are limited.
-#[cfg(feature = "browser")]
-pub(crate) fn write(sh: &Shell, profile: Profile, url: Option<&str>, rest: &[&str]) -> Result<()> {
-    let only = Vec::from_iter(rest.iter().copied().filter(|arg| *arg != "--check"));
-    writer::write(sh, profile, url, &only, rest.contains(&"--check"))
-}
-
-/// Runs xtask again with the feature that it needs to write the site.
-#[cfg(not(feature = "browser"))]
-pub(crate) fn write(sh: &Shell, profile: Profile, url: Option<&str>, rest: &[&str]) -> Result<()> {
-    let dist = (profile == Profile::Dist).then_some(DIST);
+/// Builds and runs `xtask/site` with `args`.
+pub(crate) fn write(sh: &Shell, url: Option<&str>, args: &[&str]) -> Result<()> {
     let url = url.into_iter().flat_map(|url| ["--url", url]);
-    let again =
-        xshell::cmd!(sh, "cargo run --quiet --package xtask --features browser -- site {dist...} {url...} {rest...}");
-    Ok(again.quiet().run()?)
+    Ok(cmd!(sh, "cargo run --quiet --package xtask-site -- {url...} {args...}").quiet().run()?)
 }
 
 #[cfg(test)]

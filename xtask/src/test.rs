@@ -212,7 +212,7 @@ pub fn test(args: &[String]) -> Result<()> {
 
 /// Raises the limit on open files that the tests inherit. macOS starts with 256, which all tests of one executable
 /// would share.
-pub(crate) fn raise_file_limit() {
+pub fn raise_file_limit() {
     // The most that every version of macOS accepts (`OPEN_MAX`).
     const FILES: u64 = 10_240;
 

@@ -164,7 +164,6 @@ fn is_usable(sh: &Shell, program: &str) -> bool {
 }
 
 /// Installs Chromium and its driver if they are missing, and axe-core too if it `checks` pages. Returns the driver.
-#[cfg(feature = "browser")]
 pub fn ensure_chromium(sh: &Shell, checks: bool) -> Result<PathBuf> {
     if which("chromedriver").is_none() {
         apt_install(sh, &["chromium", "chromium-driver", FONTS]).context("the site needs Chromium and chromedriver")?;

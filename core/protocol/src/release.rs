@@ -14,7 +14,7 @@
 //!    `connect-file` and `connect-mirror`.
 //! 3. Run `cargo xtask schemas --renew`, which regenerates the keys and client defaults, and lists the messages that
 //!    differ. Describe new keys in `core/protocol/src/config/docs.txt`. Add the APIs and versions, the error codes
-//!    (also in `xtask/src/compare/errors.rs`), and the feature levels in `core/protocol/src/features.rs` and
+//!    (also in `xtask/conformance/src/compare/errors.rs`), and the feature levels in `core/protocol/src/features.rs` and
 //!    `core/server/src/metadata/features.rs`. Update `KAFKA_BROKER` and `KAFKA_CONTROLLER` in
 //!    `core/protocol/src/wire/api.rs`.
 //! 4. Add a variant to `Release` in this file, and hide the new APIs and keys from the previous one. If a rule changes
@@ -25,7 +25,7 @@
 //!    `core/tests/engine/tools/mod.rs` describe. Each file needs a newly formatted cluster. Read the diff, correct the scripts
 //!    that name a feature level, and change the engine until the tests pass.
 //! 6. Run `cargo xtask compare`, also with `--groups`, `--acls`, `--storage` and `--operations`. The generator sends
-//!    new APIs by itself, but needs meaningful values for them, as in `xtask/src/compare/streams.rs`. Remove the known
+//!    new APIs by itself, but needs meaningful values for them, as in `xtask/conformance/src/compare/streams.rs`. Remove the known
 //!    differences that Kafka has fixed.
 //! 7. Run `cargo xtask snippets`, `frameworks`, `examples` and `peers`. Their Java breaks when Kafka moves an internal
 //!    class or a tool.

@@ -1,4 +1,4 @@
-//! The entry of `cargo xtask NAME`. It runs `lab`, `page` and `module` itself, and builds the crate `xtask` for any other
+//! The entry of `cargo xtask NAME`. It runs `lab`, `page` and `module` itself, and builds another crate for any other
 //! task.
 
 mod listen;
@@ -15,8 +15,8 @@ use xtask_page::{
     tools::{self, print_status},
 };
 
-/// The tasks that need the feature `comparisons`, which a test run does not compile.
-const COMPARISONS: [&str; 7] = ["bench", "compare", "exactly-once", "librdkafka", "monitoring", "peers", "releases"];
+/// The tasks of the crate `xtask/conformance`.
+const COMPARISONS: [&str; 6] = ["compare", "exactly-once", "librdkafka", "monitoring", "peers", "releases"];
 
 const LAB_HELP: &str = "\
 cargo xtask lab serves the page. A reload shows your edits.
@@ -72,16 +72,19 @@ fn lab(args: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Replaces this process with xtask, which then gets the signals and sets the exit status. Returns only on failure.
+/// Replaces this process with the task's crate, which then gets the signals and sets the exit status. Returns only on
+/// failure.
 fn run_xtask(args: &[String]) -> Result<()> {
     tools::ensure_current_rust(&tools::shell()?)?;
 
+    let (package, args) = match args.split_first() {
+        Some((task, rest)) if task == "bench" => ("xtask-bench", rest),
+        Some((task, rest)) if task == "site" => ("xtask-site", rest),
+        Some((task, _)) if COMPARISONS.contains(&task.as_str()) => ("xtask-conformance", args),
+        _ => ("xtask", args),
+    };
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["run", "--package", "xtask"]);
-    if args.first().is_some_and(|task| COMPARISONS.contains(&task.as_str())) {
-        cargo.arg("--features=comparisons");
-    }
-    cargo.arg("--").args(args);
+    cargo.args(["run", "--package", package, "--"]).args(args);
     replace_process(cargo)
 }
 

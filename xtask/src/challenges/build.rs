@@ -14,9 +14,7 @@ use super::{
     programs::{Language, Program},
 };
 use crate::{
-    peer,
-    peers::install,
-    snippets,
+    install, peer, snippets,
     tools::{self, print_status},
 };
 

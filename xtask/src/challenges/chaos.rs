@@ -12,7 +12,7 @@ use super::{
     programs::Expected,
 };
 use crate::{
-    peers::install,
+    install,
     tools::{self, print_status},
 };
 

@@ -11,7 +11,7 @@ use xshell::{Cmd, Shell, cmd};
 
 use super::options::{Options, Package};
 use crate::{
-    bench::cluster::LabCluster,
+    cluster::LabCluster,
     lab, notices, peer,
     tools::{self, print_status},
 };

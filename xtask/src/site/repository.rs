@@ -6,8 +6,7 @@ use anyhow::{Result, ensure};
 const VARIABLE: &str = "KAFKA_LAB_REPOSITORY";
 
 /// Returns the links as HTML, which is empty if the environment names no repository.
-#[cfg(feature = "browser")]
-pub(super) fn links() -> Result<String> {
+pub fn links() -> Result<String> {
     links_to(&std::env::var(VARIABLE).unwrap_or_default())
 }
 

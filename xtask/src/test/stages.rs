@@ -50,7 +50,7 @@ pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
 pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
     // The page has no code that depends on the target, so it is linted for the host too, and core is checked only once.
     for targets in ALL_TARGETS {
-        let clippy = cargo::low_priority(sh).args(["clippy", "--quiet", "--workspace", "--features=xtask/browser"]);
+        let clippy = cargo::low_priority(sh).args(["clippy", "--quiet", "--workspace"]);
         clippy.arg(targets).args(["--", "-D", "warnings"]).envs([cargo::page()]).run()?;
     }
     Ok(Vec::new())
@@ -108,8 +108,12 @@ pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     // Test the tasks alone, as they were built: with other packages their dependencies would get different features
     // and be recompiled.
     let tasks = cmd!(sh, "cargo test --package xtask --package xtask-page").quiet();
-    let tasks = tasks.args(is_full(sh).then_some("--features=xtask/comparisons"));
-    let mut skips = Vec::from_iter((!is_full(sh)).then(|| Skip::left_to_full("the unit tests of the comparisons")));
+    let mut skips = Vec::new();
+    if is_full(sh) {
+        cmd!(sh, "cargo test --package xtask-bench --package xtask-conformance --package xtask-site").quiet().run()?;
+    } else {
+        skips.push(Skip::left_to_full("the unit tests of the comparisons, the benchmarks and the site"));
+    }
     if which("git").is_none() {
         tasks.args(["--", "--skip", GIT_TEST]).run()?;
         skips.push(Skip::unavailable(GIT_TEST, "git"));
@@ -256,10 +260,10 @@ pub(super) fn journeys(sh: &Shell) -> Result<Vec<Skip>> {
 }
 
 /// Writes the site's plain pages, and crawls them for broken links and accessibility violations.
-pub(super) fn site(_: &Shell) -> Result<Vec<Skip>> {
+pub(super) fn site(sh: &Shell) -> Result<Vec<Skip>> {
     let skips = missing(WHOLE_STAGE, &["chromium", "chromedriver", "npm"]);
     if skips.is_empty() {
-        crate::site::site(&["--check", "--url", "https://example.org/kafka/lab/"].map(String::from))?;
+        crate::site::write(sh, Some("https://example.org/kafka/lab/"), &["--check"])?;
     }
     Ok(skips)
 }

@@ -9,7 +9,7 @@
 //! everything from 127.0.0.1, all cluster and group operations from 127.0.0.3, and nothing else.
 //! A file with the line `# disks N` needs N log directories, and `KAFKA_PEER_DISKS=N`.
 //! A file that starts with `tiered` needs `KAFKA_PEER_TIERED=1` and a broker with `LocalTieredStorage`, set up as in
-//! `xtask/src/compare/storage.rs`.
+//! `xtask/conformance/src/compare/storage.rs`.
 //!
 //! | command | request |
 //! |---|---|

@@ -1,0 +1,51 @@
+//! Process resource usage, as reported by the kernel.
+
+use anyhow::{Result, ensure};
+pub(crate) use xtask::cpu::{children_cpu_seconds, cpu_seconds, thread_cpu_seconds};
+
+/// Like [`cpu_seconds`], but not rounded to ticks of 10 ms. Threads that have exited are included.
+pub(super) fn precise_cpu_seconds(pids: &[u32]) -> Result<f64> {
+    let mut seconds = 0.0;
+    for pid in pids {
+        // The ID that `clock_getcpuclockid` returns on Linux. Calling that function would not compile on macOS.
+        let clock = ((!pid << 3) | 2) as libc::clockid_t;
+        let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+        // SAFETY: The call writes only to `time`, and rejects an invalid clock.
+        let status = unsafe { libc::clock_gettime(clock, &raw mut time) };
+        ensure!(status == 0, "cannot read the CPU time of process {pid}: {}", std::io::Error::last_os_error());
+        seconds += time.tv_sec as f64 + time.tv_nsec as f64 / 1e9;
+    }
+    Ok(seconds)
+}
+
+pub fn rss_mib(pids: &[u32]) -> f64 {
+    memory_mib(pids, "VmRSS:")
+}
+
+/// Returns the sum of the processes' peaks of resident memory.
+pub(super) fn peak_mib(pids: &[u32]) -> f64 {
+    memory_mib(pids, "VmHWM:")
+}
+
+fn memory_mib(pids: &[u32], field: &str) -> f64 {
+    let kib = pids.iter().filter_map(|pid| {
+        let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+        status.lines().find_map(|l| l.strip_prefix(field)?.trim().strip_suffix(" kB")?.trim().parse::<f64>().ok())
+    });
+    kib.sum::<f64>() / 1024.0
+}
+
+pub fn median(values: &[f64]) -> f64 {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    sorted[sorted.len() / 2]
+}
+
+/// A benchmark's results, as (metric name, value) pairs.
+pub type Metrics = Vec<(&'static str, f64)>;
+
+pub fn print_ratios(of: &str, ours: &Metrics, theirs: &Metrics) {
+    for ((what, ours), (_, theirs)) in ours.iter().zip(theirs) {
+        println!("{of}: {what} {:.3}x of Apache Kafka's", ours / theirs);
+    }
+}
