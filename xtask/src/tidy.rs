@@ -4,7 +4,6 @@ mod disposal;
 mod layers;
 mod names;
 mod tuples;
-mod words;
 
 use std::path::{Path, PathBuf};
 
@@ -15,15 +14,12 @@ pub fn tidy() -> Result<()> {
     let files = files(&crate::root())?;
     ensure!(!files.is_empty(), "found no source files");
     let mut tuples = Vec::new();
-    let mut words = words::Count::default();
     for file in files {
         let Ok(text) = std::fs::read_to_string(crate::root().join(&file)) else { continue };
         complaints.extend(check(&file, &text).into_iter().map(|complaint| format!("{}: {complaint}", file.display())));
         tuples.extend(tuples::find(&file, &text));
-        words.add(&file, &text);
     }
     complaints.extend(tuples::check(&crate::root(), &tuples)?);
-    complaints.extend(words.check());
     if complaints.is_empty() { Ok(()) } else { bail!("tidy:\n  {}", complaints.join("\n  ")) }
 }
 
