@@ -1,11 +1,17 @@
-# Publishes the site on GitHub Pages, if Pages is set up. test.yml calls this workflow after the tests.
+# Publishes the site on GitHub Pages, if Pages is set up. test.yml calls this workflow after the tests. The owner
+# can also start it alone, because it opens and crawls the site before it publishes.
 name: Site
 
 on:
   workflow_call:
+  workflow_dispatch:
 
 permissions:
   contents: read
+
+# One run at a time, whichever way it was started, so that an older site cannot replace a newer one.
+concurrency:
+  group: site
 
 jobs:
   build:
