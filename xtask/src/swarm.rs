@@ -1,10 +1,7 @@
-//! Runs of the simulation fuzzer, on all cores and with all assertions: the test stage, and the long campaign
-//! `cargo xtask swarm`.
+//! Runs of the simulation fuzzer, on all cores and with all assertions. The test stage is a gate, so its seeds are
+//! fixed. `cargo xtask swarm` is the search for new bugs.
 
-use std::{
-    hash::{DefaultHasher, Hash, Hasher},
-    path::Path,
-};
+use std::{path::Path, sync::Mutex};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
@@ -36,21 +33,47 @@ const FAMILIES: [(&str, u64); 13] = [
 /// Without `--full`, `cargo xtask test` divides the number of seeds by this value.
 const DIVISOR: u64 = 16;
 
+/// The first seed with which `any` and its families delay their checkpoints (`disk-workers=on`).
+const DISK_WORKERS_SEED: u64 = 1_000_000;
+
+/// The seeds from which `swarm --fresh` chooses its first. They are above those of the test stage.
+const FRESH_SEEDS: std::ops::Range<u64> = 2_000_000..1_000_000_000;
+
+/// The file that lists every seed that has ever failed.
+const FAILED_SEEDS: &str = "xtask/failed-seeds.txt";
+
+/// The number of seeds in a campaign, unless `--seeds` or `--fresh` is given.
+const CAMPAIGN_SEEDS: u64 = 100_000;
+
 pub fn swarm(args: &[String]) -> Result<()> {
-    let (mut scenario, mut start, mut seeds, mut is_recording) = (None, 0_u64, 100_000_u64, false);
+    let mut scenario = None;
+    let mut start = None;
+    let mut seeds = None;
+    let mut is_recording = false;
+    let mut is_fresh = false;
     let mut words = args.iter();
     while let Some(arg) = words.next() {
         let mut number = || words.next().and_then(|n| n.parse().ok()).with_context(|| format!("{arg} needs a number"));
         match arg.as_str() {
-            "--seeds" => seeds = number()?,
-            "--start" => start = number()?,
+            "--seeds" => seeds = Some(number()?),
+            "--start" => start = Some(number()?),
             "--scenario" => scenario = Some(words.next().context("--scenario needs a name")?.as_str()),
             "--record" => is_recording = true,
-            other => bail!("unknown argument {other}; swarm takes --scenario NAME, --seeds N, --start N and --record"),
+            "--fresh" => is_fresh = true,
+            other => bail!(
+                "unknown argument {other}; swarm takes --fresh, --scenario NAME, --seeds N, --start N and --record"
+            ),
         }
     }
     ensure!(!is_recording || scenario.is_none(), "--record replaces the results of every family, so omit --scenario");
+    ensure!(!is_fresh || start.is_none(), "--fresh chooses the first seed, so omit --start");
+    ensure!(!is_fresh || !is_recording, "a recorded run must be repeatable, so give --start instead of --fresh");
+    if is_fresh {
+        return search(scenario, seeds);
+    }
 
+    let start = start.unwrap_or(0);
+    let seeds = seeds.unwrap_or(CAMPAIGN_SEEDS);
     let origin = is_recording.then(Origin::now).transpose()?;
     let sh = tools::shell()?;
     let binary = lab::build_binary(&sh, Build::Checked)?;
@@ -66,36 +89,73 @@ pub fn swarm(args: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// The `fuzz` stage of `cargo xtask test`.
-pub(crate) fn stage(sh: &Shell, is_full: bool, is_recorded: bool) -> Result<()> {
-    let revision = if is_recorded {
-        // A release's run must repeat a seed that failed, also at the commit that fixes it.
-        env!("CARGO_PKG_VERSION").to_owned()
-    } else {
-        // A source tree without git has no commit, and always tries the same seeds.
-        cmd!(sh, "git rev-parse HEAD").quiet().ignore_stderr().read().unwrap_or_default()
-    };
+/// Runs random seeds of `scenario`, or else of every family. By default, there are as many as in a full test run.
+fn search(scenario: Option<&str>, seeds: Option<u64>) -> Result<()> {
+    let sh = tools::shell()?;
+    let binary = lab::build_binary(&sh, Build::Checked)?;
+    let usual = |scenario| FAMILIES.into_iter().find(|(family, _)| *family == scenario).unwrap_or((scenario, 100));
+    let families = scenario.map_or(FAMILIES.to_vec(), |scenario| vec![usual(scenario)]);
 
-    for (family, seeds) in FAMILIES {
-        for range in ranges(family, if is_full { seeds } else { seeds.div_ceil(DIVISOR) }, &revision) {
-            fuzz(sh, &Build::Checked.binary(), family, range)?;
+    let start = fastrand::u64(FRESH_SEEDS);
+    let mut errors = Vec::new();
+    for (family, usual_seeds) in families {
+        if let Err(error) = fuzz(&sh, &binary, family, (start, seeds.unwrap_or(usual_seeds))) {
+            errors.push(error.to_string());
         }
     }
+    ensure!(errors.is_empty(), "add each seed that failed to {FAILED_SEEDS}, with its fix:\n  {}", errors.join("\n  "));
     Ok(())
 }
 
-/// Divides `seeds` into two ranges, as (first seed, count). A fifth start at 0, so that their results can be compared
-/// between commits. The others depend on the `revision`, so that each commit or release tries new ones.
-fn ranges(family: &str, seeds: u64, revision: &str) -> [(u64, u64); 2] {
-    let fixed = seeds.div_ceil(5);
-    let mut hasher = DefaultHasher::new();
-    (family, revision).hash(&mut hasher);
-    [(0, fixed), (fixed + hasher.finish() % 1_000_000_000, seeds - fixed)]
+/// The `fuzz` stage of `cargo xtask test`.
+pub(crate) fn stage(sh: &Shell, is_full: bool) -> Result<()> {
+    let binary = Build::Checked.binary();
+    for (family, seeds) in FAMILIES {
+        for range in ranges(if is_full { seeds } else { seeds.div_ceil(DIVISOR) }) {
+            fuzz(sh, &binary, family, range)?;
+        }
+    }
+
+    // The fuzzer gives each seed one core, so several of these run at a time.
+    let listed = sh.read_file(FAILED_SEEDS)?;
+    let waiting = Mutex::new(failed_seeds(&listed)?.into_iter());
+    let next = || waiting.lock().expect("no thread panics").next();
+    let work = || {
+        let sh = tools::shell()?;
+        std::iter::from_fn(next).try_for_each(|(scenario, seed)| fuzz(&sh, &binary, scenario, (seed, 1)))
+    };
+    let cores = std::thread::available_parallelism()?.get();
+    std::thread::scope(|scope| {
+        let threads = Vec::from_iter((0..cores).map(|_| scope.spawn(work)));
+        threads.into_iter().try_for_each(|thread| thread.join().expect("no thread panics"))
+    })
+}
+
+/// Divides a family's `seeds` into two ranges, as (first seed, count): a fifth without disk workers, and the rest with.
+fn ranges(seeds: u64) -> [(u64, u64); 2] {
+    let without_workers = seeds.div_ceil(5);
+    [(0, without_workers), (DISK_WORKERS_SEED, seeds - without_workers)]
+}
+
+/// Parses the content of [`FAILED_SEEDS`] into scenarios and seeds.
+fn failed_seeds(listed: &str) -> Result<Vec<(&str, u64)>> {
+    let mut seeds = Vec::new();
+    for (index, line) in listed.lines().enumerate() {
+        let words = Vec::from_iter(line.split('#').next().unwrap_or_default().split_whitespace());
+        let seed = match words[..] {
+            [] => continue,
+            [scenario, seed] => seed.parse().ok().map(|seed| (scenario, seed)),
+            _ => None,
+        };
+        seeds.push(seed.with_context(|| format!("{FAILED_SEEDS}:{}: expected `SCENARIO SEED`: {line}", index + 1))?);
+    }
+    Ok(seeds)
 }
 
 fn fuzz(sh: &Shell, binary: &Path, scenario: &str, (start, seeds): (u64, u64)) -> Result<()> {
     let args = ["--scenario", scenario, "--start", &start.to_string(), "--seeds", &seeds.to_string()];
     cmd!(sh, "nice -n 19 {binary} fuzz {args...}")
+        .envs([tools::QUICK_ALLOCATOR])
         .run()
         .with_context(|| format!("repeat with `cargo xtask swarm {}`", args.join(" ")))
 }
@@ -123,10 +183,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn most_seeds_change_with_the_commit() {
-        let ([fixed, first], [same, second]) = (ranges("any", 50, "a"), ranges("any", 50, "b"));
-        assert_eq!((fixed, same, first.1, second.1), ((0, 10), (0, 10), 40, 40));
-        assert!(first.0.abs_diff(second.0) > 40);
-        assert_eq!(ranges("any", 50, "a")[1], first);
+    fn a_search_never_repeats_the_seeds_of_the_gate() {
+        for (_, seeds) in FAMILIES {
+            let [early, late] = ranges(seeds);
+            assert_eq!(early.1 + late.1, seeds);
+            assert!(early.0 + early.1 <= late.0 && late.0 + late.1 <= FRESH_SEEDS.start);
+        }
+    }
+
+    #[test]
+    fn a_listed_seed_is_never_passed_over() {
+        let seeds = failed_seeds("# A comment\r\n\r\nany 7  # a panic\r\nany,safeguards=off\t8").unwrap();
+        assert_eq!(seeds, [("any", 7), ("any,safeguards=off", 8)]);
+        for line in ["any", "any seven", "any 7 8", "7 any"] {
+            let error = failed_seeds(&format!("any 1\n{line}")).unwrap_err().to_string();
+            assert!(error.contains("failed-seeds.txt:2"), "{error}");
+        }
     }
 }

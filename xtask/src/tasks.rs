@@ -42,6 +42,7 @@ cargo xtask compare [--seeds N] [--start N] [--groups | --acls | --storage]   se
 cargo xtask compare --operations [--record]    perform the same operations on both with Kafka's tools, and print how the outcomes differ
 cargo xtask input-fuzz [KIND] [--inputs N] [--seed N]   fuzz with malformed requests, responses, batches, snapshots, files and logins
 cargo xtask swarm [--scenario NAME | --record] [--seeds N] [--start N]   run the simulation fuzzer on 100,000 seeds, with all assertions (--record: every family, into docs/results)
+cargo xtask swarm --fresh [--scenario NAME] [--seeds N]   search for new bugs with random seeds of every family; run it after changing the engine
 cargo xtask mutations [BUG]...                       mutation testing: inject bugs one at a time and print which check detects each
 cargo xtask bench [NAME]... [--binary PATH] [--help]   benchmark throughput, CPU, latency, memory, start-up, simulator speed, many partitions
 cargo xtask peers [--kafka] [--record] [--only NAME]...   test 13 client libraries separately, then together in a group of each protocol

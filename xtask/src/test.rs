@@ -1,6 +1,6 @@
 //! `cargo xtask test`: the table of stages, and the order in which they run.
 //!
-//! Which tests run depends only on the command line. The commit decides nothing but the fuzzer's seeds.
+//! Which tests and seeds run depends only on the command line.
 //!
 //! # Add a test stage
 //!

@@ -15,6 +15,11 @@ const AXE: &str = "axe-core";
 /// missing; otherwise `peer::jars` downloads them on first use.
 pub const KAFKA_JARS: &str = "Kafka's jars";
 
+/// The variable that makes glibc's allocator keep more freed blocks for each thread. Simulations otherwise spend a quarter
+/// of their time in it. Tests of real nodes leave it alone, because they check memory.
+pub(crate) const QUICK_ALLOCATOR: (&str, &str) =
+    ("GLIBC_TUNABLES", "glibc.malloc.tcache_count=10000:glibc.malloc.mxfast=0:glibc.malloc.hugetlb=1");
+
 const AXE_VERSION: &str = "4.14.1";
 const ACTIONLINT: &str = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7";
 

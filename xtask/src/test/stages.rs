@@ -27,10 +27,9 @@ const GIT_TEST: &str = "results::tests::a_changed_checkout_has_no_origin";
 /// `cargo test` does not run.
 const ALL_TARGETS: [&str; 2] = ["--all-targets", "--test=*"];
 
-/// Makes glibc's allocator keep more freed blocks for each thread. Simulations otherwise spend a quarter of their time in
-/// it. Stages with real nodes leave it alone, because they check memory.
 fn tune_allocator(sh: &Shell) {
-    sh.set_var("GLIBC_TUNABLES", "glibc.malloc.tcache_count=10000:glibc.malloc.mxfast=0:glibc.malloc.hugetlb=1");
+    let (name, value) = tools::QUICK_ALLOCATOR;
+    sh.set_var(name, value);
 }
 
 fn is_full(sh: &Shell) -> bool {
@@ -71,8 +70,7 @@ pub(super) fn module(sh: &Shell) -> Result<Vec<Skip>> {
 
 /// Runs the simulation fuzzer on each family of scenarios, using a binary that makes all assertions.
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
-    tune_allocator(sh);
-    swarm::stage(sh, is_full(sh), sh.var_os(RECORD).is_some())?;
+    swarm::stage(sh, is_full(sh))?;
     Ok(Vec::new())
 }
 
