@@ -20,10 +20,11 @@ cargo xtask dist --check-install               test cargo install from a git URL
 cargo xtask site [--url URL] [--check] [PATH]...   write the site to target/site with the quick page (--check: crawl it; PATH: only the plain pages below it)
 cargo xtask test                               run the quick stages, which need only Rust: the engine's tests, the lessons, the fuzzer and a real cluster
 cargo xtask test --extended                    install missing tools, and run the other stages of CI: the page, the browser, other clients and the lints
-cargo xtask test --all                         run the quick and the extended stages, as CI does
+cargo xtask test --all [--record]              run the quick and the extended stages, as CI does (--record: write a cold run's times to docs/results)
 cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the results to docs/results)
 cargo xtask test STAGE... [--full [--record]]  run only the named stages
 cargo xtask test --take-ports ...              occupy the default ports during any of these, as CI does
+cargo xtask test ... --then cargo test [ARGS]  also run this command, and leave its tests out of the other stages, as CI does
 cargo xtask pictures [--rewrite]               compare the page with its reference screenshots, or replace them
 cargo xtask pictures --manual                  take all of the manual's pictures again, into docs/pictures
 cargo xtask animation                          record the map into docs/pictures/map.png, the README's animation
@@ -61,6 +62,9 @@ pub fn run(args: &[String]) -> Result<()> {
         Some("dist") => dist::dist(rest),
         Some("notices") => notices::notices(),
         Some("test") => test::test(rest),
+        // The processes that `test` starts for each stage.
+        Some("measure-stage") => test::measure_stage(rest),
+        Some("run-stage") => test::run_stage(rest),
         Some("pictures") => test::pictures(rest),
         Some("animation") => test::animation(),
         Some("tools") => tools::ensure_all(),

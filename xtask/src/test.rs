@@ -13,27 +13,34 @@
 
 mod native;
 mod ports;
+mod process;
 mod record;
 mod skips;
 mod stages;
 mod summary;
+mod timing;
 mod trunk;
 
-use std::{sync::Mutex, time::Instant};
+use std::{
+    path::Path,
+    sync::Mutex,
+    time::{Duration, Instant},
+};
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use xshell::Shell;
 use xtask_page::page::{self, Profile};
 
+pub(crate) use self::process::measure_stage;
 use self::{
     Phase::{Background, First, Foreground, Last},
-    Set::{Extended, Full, Quick},
+    Set::{Extended, Full, Given, Quick},
     skips::Skip,
-    summary::Report,
+    summary::{Report, Times},
 };
 use crate::{
-    cargo, compat, invariants,
+    cargo, compat, cpu, invariants,
     lab::{self, Build},
     results::Origin,
     tidy,
@@ -54,6 +61,7 @@ const STAGES: &[Stage] = &[
     stage("snippets", Extended, Foreground, stages::snippets),
     stage("frameworks", Full, Foreground, stages::frameworks),
     stage("cluster", Quick, Foreground, |sh| complete(native::cluster(sh))),
+    stage("cargo-test", Given, Foreground, stages::cargo_test),
     stage("native", Extended, Foreground, |sh| complete(native::remaining(sh))),
     stage("examples", Full, Foreground, stages::examples),
     stage("challenges", Extended, Foreground, stages::challenges),
@@ -87,6 +95,9 @@ const FULL: &str = "LAB_FULL";
 /// The variable that `--record` sets, for the stages that have their own page of results.
 const RECORD: &str = "LAB_RECORD_RESULTS";
 
+/// The variable that has the arguments of `--then cargo test`, quoted as for a shell.
+const CARGO_TEST: &str = "LAB_CARGO_TEST";
+
 struct Stage {
     name: &'static str,
     set: Set,
@@ -106,6 +117,8 @@ enum Set {
     Extended,
     /// Only `cargo xtask test --full`.
     Full,
+    /// Only `--then cargo test ARGS`. The stages `core` and `cluster` then leave its tests to it.
+    Given,
 }
 
 /// When a stage runs.
@@ -136,11 +149,21 @@ struct Options<'a> {
     adds_quick: bool,
     records: bool,
     takes_ports: bool,
+    /// The arguments after `--then cargo test`.
+    cargo_test: Option<&'a [String]>,
 }
 
 impl<'a> Options<'a> {
     fn parse(args: &'a [String]) -> Result<Self> {
-        let mut options = Self { names: Vec::new(), set: Quick, adds_quick: false, records: false, takes_ports: false };
+        let (args, then) = args.split_at(args.iter().position(|arg| arg == "--then").unwrap_or(args.len()));
+        let cargo_test = match then {
+            [] => None,
+            [_, cargo, test, args @ ..] if cargo == "cargo" && test == "test" => Some(args),
+            _ => bail!("--then needs `cargo test` and its arguments"),
+        };
+
+        let mut options =
+            Self { names: Vec::new(), set: Quick, adds_quick: false, records: false, takes_ports: false, cargo_test };
         for arg in args {
             match arg.as_str() {
                 "--extended" | "--all" | "--full" if options.set != Quick => {
@@ -156,23 +179,41 @@ impl<'a> Options<'a> {
                 "--take-ports" => options.takes_ports = true,
                 // The released name of this stage.
                 "zoo" => options.names.push("mutations"),
-                name if STAGES.iter().any(|stage| stage.name == name) => options.names.push(name),
+                name if STAGES.iter().any(|stage| stage.name == name && stage.set != Given) => options.names.push(name),
                 unknown => {
-                    let known: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
+                    let known = [Quick, Extended, Full].map(names).concat();
                     bail!("unknown stage {unknown}; choose from {}", known.join(", "));
                 }
             }
         }
         ensure!(options.set != Extended || options.names.is_empty(), "give either a set or the names of stages");
-        ensure!(options.set == Full || !options.records, "--record needs --full");
+        ensure!(options.set == Full || options.adds_quick || !options.records, "--record needs --full or --all");
         Ok(options)
     }
 
     fn selects(&self, stage: &Stage) -> bool {
+        if stage.set == Given {
+            return self.cargo_test.is_some();
+        }
         if !self.names.is_empty() {
             return self.names.contains(&stage.name);
         }
         self.set == Full || self.set == stage.set || (self.adds_quick && stage.set == Quick)
+    }
+
+    /// Returns the environment variables that pass these options to the stages.
+    fn variables(&self) -> Result<Vec<(&'static str, String)>> {
+        let mut variables = Vec::new();
+        if self.set == Full {
+            variables.push((FULL, "1".into()));
+        }
+        if self.set == Full && self.records {
+            variables.push((RECORD, "1".into()));
+        }
+        if let Some(args) = self.cargo_test {
+            variables.push((CARGO_TEST, shlex::try_join(args.iter().map(String::as_str))?));
+        }
+        Ok(variables)
     }
 }
 
@@ -180,6 +221,7 @@ impl<'a> Options<'a> {
 struct Run<'a> {
     options: &'a Options<'a>,
     tools: Tools,
+    started: Instant,
 }
 
 /// Runs `cargo xtask test` with the arguments `args`.
@@ -190,24 +232,50 @@ pub fn test(args: &[String]) -> Result<()> {
         ports::take()?;
     }
 
+    let records_ci = options.records && options.set != Full;
+    ensure!(
+        !records_ci || !Build::Checked.binary().exists(),
+        "--all --record measures a run from cold, but the binary has been built. Run it in a fresh clone."
+    );
     let origin = options.records.then(Origin::now).transpose()?;
-    let started = Instant::now();
-    let mut reports = Run { options: &options, tools: Tools::default() }.all_phases()?;
+
+    // The run began when Cargo started to compile xtask.
+    let now = Instant::now();
+    let started = cpu::process_age().and_then(|age| now.checked_sub(age)).unwrap_or(now);
+    let idle = cpu::idle_time();
+    let mut reports = Run { options: &options, tools: Tools::default(), started }.all_phases()?;
+    reports.sort_by_key(|report| report.times.start);
+    let cpu = cpu::children_cpu_seconds().ok().map(Duration::from_secs_f64);
+    let whole = Times { start: Duration::ZERO, wall: started.elapsed(), cpu, idle: idle_since(idle) };
+
     let is_whole_set = options.names.is_empty();
     if is_whole_set && options.set == Extended {
         reports.extend(names(Full).into_iter().map(Report::left_to_full));
     }
-    let total = started.elapsed();
-    if let Some(origin) = origin {
-        record::record(&origin, &reports)?;
+    match origin {
+        Some(origin) if !records_ci => record::record_full(&origin, &reports)?,
+        Some(origin) if !has_failure(&reports) => record::record_ci(&origin, &reports, whole)?,
+        _ => {}
     }
 
-    summary::print(&reports, total)?;
+    summary::print(&reports, whole)?;
     if is_whole_set && options.set == Quick {
         let [extended, full] = [Extended, Full].map(|set| names(set).join(", "));
         println!("not run: {extended} (`cargo xtask test --extended`); {full} (`cargo xtask test --full`)");
     }
     Ok(())
+}
+
+/// Runs `xtask run-stage DIR NAME`, the process of one stage.
+pub(crate) fn run_stage(args: &[String]) -> Result<()> {
+    let [directory, name] = args else { bail!("only `cargo xtask test` runs this task") };
+    let stage = STAGES.iter().find(|stage| stage.name == name).with_context(|| format!("unknown stage {name}"))?;
+    process::run_here(Path::new(directory), stage.run)
+}
+
+/// Returns the idle time of the machine's cores since it was `before`.
+fn idle_since(before: Option<Duration>) -> Option<Duration> {
+    cpu::idle_time()?.checked_sub(before?)
 }
 
 /// Raises the limit on open files that the tests inherit. macOS starts with 256, which all tests of one executable
@@ -227,7 +295,7 @@ pub fn raise_file_limit() {
 /// Installs the missing tools of the selected stages. The quick stages have none.
 fn install_tools(options: &Options<'_>) -> Result<Tools> {
     let selected: Vec<&Stage> = STAGES.iter().filter(|stage| options.selects(stage)).collect();
-    if selected.iter().all(|stage| stage.set == Quick) {
+    if selected.iter().all(|stage| matches!(stage.set, Quick | Given)) {
         return Ok(Tools::default());
     }
     let mut tools = tools::ensure_common()?;
@@ -296,32 +364,23 @@ impl Run<'_> {
         reports.into_inner().expect("a stage returns its errors")
     }
 
+    /// Runs one stage. In CI, it also fails if a check was skipped for lack of a tool that could have been installed.
     fn report(&self, stage: &Stage) -> Report {
         print_status(stage.name);
-        let begun = Instant::now();
-        let mut skips = Vec::new();
-        let result = self.stage(stage, &mut skips);
-        Report { name: stage.name, time: begun.elapsed(), skips, result }
-    }
+        let start = self.started.elapsed();
+        let idle = cpu::idle_time();
+        let finished = self.options.variables().and_then(|variables| process::run(stage.name, &variables));
+        let wall = self.started.elapsed() - start;
+        let process::Finished { cpu, tests, mut skips, mut result } = finished.unwrap_or_else(|error| {
+            process::Finished { cpu: None, tests: Vec::new(), skips: Vec::new(), result: Err(error) }
+        });
 
-    /// Runs one stage, and appends the checks that the stage or its tests skipped to `skips`. In CI, also fails if a
-    /// check was skipped for lack of a tool that could have been installed.
-    fn stage(&self, stage: &Stage, skips: &mut Vec<Skip>) -> Result<()> {
-        let sh = tools::shell()?;
-        let file = tempfile::NamedTempFile::new()?;
-        sh.set_var(skips::FILE_VARIABLE, file.path());
-        if self.options.set == Full {
-            sh.set_var(FULL, "1");
-        }
-        if self.options.records {
-            sh.set_var(RECORD, "1");
-        }
-        let result = (stage.run)(&sh);
-        skips.extend(skips::read(file.path())?);
-        skips.extend(result?);
         skips.sort();
         skips.dedup();
-        if sh.var("CI").is_ok_and(|ci| ci == "true") { skips::ensure_unavoidable(skips, &self.tools) } else { Ok(()) }
+        if result.is_ok() && std::env::var("CI").is_ok_and(|ci| ci == "true") {
+            result = skips::ensure_unavoidable(&skips, &self.tools);
+        }
+        Report { name: stage.name, times: Times { start, wall, cpu, idle: idle_since(idle) }, tests, skips, result }
     }
 }
 
@@ -376,10 +435,11 @@ mod tests {
         assert_eq!(selected("--take-ports").unwrap(), names(Quick));
         assert_eq!(selected("--extended").unwrap(), names(Extended));
         assert_eq!(selected("--all").unwrap().len(), names(Quick).len() + names(Extended).len());
-        assert_eq!(selected("--full --record").unwrap().len(), STAGES.len());
+        assert_eq!(selected("--full --record").unwrap().len(), STAGES.len() - 1);
+        assert_eq!(selected("core --then cargo test --full").unwrap(), ["core", "cargo-test"]);
         assert_eq!(selected("macos core").unwrap(), ["core", "macos"]);
         assert_eq!(selected("native --full").unwrap(), ["native"]);
-        for line in ["nothing", "--record", "--record core", "--extended core", "--all --full"] {
+        for line in ["nothing", "--record", "--record core", "--extended core", "--all --full", "--then ls"] {
             assert!(selected(line).is_err(), "{line}");
         }
     }

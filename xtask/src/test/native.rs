@@ -6,7 +6,10 @@
 use anyhow::{Result, ensure};
 use xshell::{Cmd, Shell};
 
-use super::stages::{integration_tests, test_flags};
+use super::{
+    stages::{has_cargo_test, integration_tests, test_flags},
+    timing::timed,
+};
 use crate::{cargo, lab::Build, peer};
 
 /// The test executable that the two stages share.
@@ -41,7 +44,7 @@ const LAST: [&str; 2] =
 /// The `cluster` stage: real clusters with the lab's own clients.
 pub(super) fn cluster(sh: &Shell) -> Result<()> {
     let suite = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(cluster_tests(sh)?).run();
-    let whole = test(sh, &WHOLE.map(String::from)).run();
+    let whole = if has_cargo_test(sh) { Ok(()) } else { test(sh, &WHOLE.map(String::from)).run() };
     Ok(suite.and(whole)?)
 }
 
@@ -63,7 +66,7 @@ pub(super) fn remaining(sh: &Shell) -> Result<()> {
 }
 
 fn test<'a>(sh: &'a Shell, executables: &[String]) -> Cmd<'a> {
-    cargo::test_checked(sh).args(test_flags(executables)).env("KAFKA_LAB", Build::Checked.binary())
+    timed(cargo::test_checked(sh)).args(test_flags(executables)).env("KAFKA_LAB", Build::Checked.binary())
 }
 
 /// Returns the full names of the suite's tests that `cluster` runs.

@@ -1,10 +1,15 @@
-//! Records `cargo xtask test --full` in `docs/results`. The run takes hours, so it may be made in parts: a stage's result
-//! stays on the page for as long as the product that it tested has not changed.
+//! Records a run of `cargo xtask test` in `docs/results`.
+//!
+//! A full run takes hours, so it may be made in parts: a stage's result stays on the page for as long as the product that
+//! it tested has not changed. CI's run is recorded whole, for its times.
 
 use anyhow::Result;
 use xshell::cmd;
 
-use super::{STAGES, summary::Report};
+use super::{
+    STAGES,
+    summary::{self, Report, Times},
+};
 use crate::{
     results::{self, Origin},
     tools,
@@ -29,8 +34,19 @@ const PRODUCT: [&str; 12] = [
     ":!*/README.md",
 ];
 
-/// Writes the page, with `reports` and with the recorded results of the other stages that still hold.
-pub(super) fn record(origin: &Origin, reports: &[Report]) -> Result<()> {
+/// Writes the page of a run of `--all` that has passed.
+pub(super) fn record_ci(origin: &Origin, reports: &[Report], whole: Times) -> Result<()> {
+    let body = format!(
+        "This is one run of `.ci/run --record` in a fresh clone, which took {:.0} minutes. The tools were installed.\n\
+         Times are in seconds, and [Testing](../develop/testing.md#where-the-time-goes) explains the columns.\n\n{}",
+        whole.wall.as_secs_f64() / 60.0,
+        summary::markdown(reports, whole)
+    );
+    origin.record("ci", "The time of CI", "test --all --record", &body)
+}
+
+/// Writes the page of the full run, with `reports` and with the recorded results of other stages that still hold.
+pub(super) fn record_full(origin: &Origin, reports: &[Report]) -> Result<()> {
     let sh = tools::shell()?;
     let recorded = sh.read_file(format!("docs/results/{PAGE}.md")).unwrap_or_default();
     let commit = origin.commit();

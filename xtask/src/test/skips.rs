@@ -1,7 +1,7 @@
 //! Checks that did not run, because something is missing or because only `--full` runs them. The summary names each
 //! one, and CI rejects those whose tool could have been installed.
 
-use std::{fmt, path::Path};
+use std::{fmt, fs::OpenOptions, io::Write, path::Path};
 
 use anyhow::{Context, Result, ensure};
 
@@ -59,6 +59,16 @@ pub(super) fn read(file: &Path) -> Result<Vec<Skip>> {
     text.lines().map(|line| parse(line).with_context(|| format!("cannot parse the skip report {line:?}"))).collect()
 }
 
+/// Appends `skips` to `file`, in the format of [`read`].
+pub(super) fn append(file: &Path, skips: &[Skip]) -> Result<()> {
+    let mut file = OpenOptions::new().append(true).open(file)?;
+    for skip in skips {
+        let [check, needs] = [&skip.check, &skip.needs].map(|text| text.replace(['\t', '\n'], " "));
+        writeln!(file, "{check}\t{needs}\t{}", if skip.is_tool { "tool" } else { "environment" })?;
+    }
+    Ok(())
+}
+
 /// Fails if a check was skipped for lack of an installable tool, unless `tools` shows that installing it failed on this
 /// machine.
 pub(super) fn ensure_unavoidable(skips: &[Skip], tools: &Tools) -> Result<()> {
@@ -79,7 +89,8 @@ mod tests {
     #[test]
     fn only_a_tool_that_could_be_installed_fails_ci() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, "full_disk\troot\tenvironment\nlists\tkcat\ttool\n").unwrap();
+        std::fs::write(&file, "full_disk\troot\tenvironment\n").unwrap();
+        append(file.path(), &[Skip::missing_tool("lists", "kcat"), Skip::unavailable("a\tb", "c\nd")]).unwrap();
         let skips = read(file.path()).unwrap();
         assert!(ensure_unavoidable(&skips, &Tools { unavailable: vec!["kcat"] }).is_ok());
         let error = ensure_unavoidable(&skips, &Tools { unavailable: Vec::new() }).unwrap_err().to_string();

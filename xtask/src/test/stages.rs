@@ -1,12 +1,13 @@
 //! The stages of `cargo xtask test`. Each returns the checks that it skipped.
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use xshell::{Cmd, Shell, cmd};
 use xtask_page::{module::committed, page::Profile};
 
 use super::{
-    FULL, RECORD,
+    CARGO_TEST, FULL, RECORD,
     skips::{Skip, WHOLE_STAGE},
+    timing::{self, timed},
 };
 use crate::{
     cargo, challenges, checkout, examples, frameworks,
@@ -34,6 +35,11 @@ fn tune_allocator(sh: &Shell) {
 
 fn is_full(sh: &Shell) -> bool {
     sh.var_os(FULL).is_some()
+}
+
+/// Whether the stage `cargo-test` runs the tests of plain `cargo test`, so that no other stage needs to.
+pub(super) fn has_cargo_test(sh: &Shell) -> bool {
+    sh.var_os(CARGO_TEST).is_some()
 }
 
 /// Returns the origin for a stage's own page of results, if the run is recorded.
@@ -101,7 +107,9 @@ pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     }
 
     tune_allocator(sh);
-    cargo::test_checked(sh).arg("--lib").args(test_flags(&names)).run()?;
+    // Without that package on the command line, Cargo would choose other features and compile everything again.
+    let left_out = has_cargo_test(sh).then_some((timing::LEFT_OUT_PACKAGE, "kafka-lab"));
+    timed(cargo::test_checked(sh)).arg("--lib").args(test_flags(&names)).envs(left_out).run()?;
     cargo::test_checked(sh).arg("--doc").run()?;
     // Test the tasks alone, as they were built: with other packages their dependencies would get different features
     // and be recompiled.
@@ -232,7 +240,7 @@ pub(super) fn browser(sh: &Shell) -> Result<Vec<Skip>> {
     let skips = missing(WHOLE_STAGE, &["chromium", "chromedriver"]);
     if skips.is_empty() {
         let axe = Some(tools::axe_script()).filter(|script| script.is_file());
-        let test = cargo::test_checked(sh).arg("--test=browser").env("KAFKA_LAB", Build::Checked.binary());
+        let test = timed(cargo::test_checked(sh)).arg("--test=browser").env("KAFKA_LAB", Build::Checked.binary());
         test.envs(axe.iter().map(|script| ("AXE", script))).run()?;
     }
     Ok(skips)
@@ -280,6 +288,14 @@ pub(super) fn trunk(sh: &Shell) -> Result<Vec<Skip>> {
         super::trunk::check(sh)?;
     }
     Ok(skips)
+}
+
+/// Runs the command that was given with `--then`. With the profile and features of the other stages, it shares their build.
+pub(super) fn cargo_test(sh: &Shell) -> Result<Vec<Skip>> {
+    let args = shlex::split(&sh.var(CARGO_TEST)?).context("cannot read the arguments of cargo test")?;
+    println!("cargo test {}", args.join(" "));
+    timed(cargo::test_plain(sh)).args(args).envs([cargo::page()]).run()?;
+    Ok(Vec::new())
 }
 
 /// Runs plain `cargo test`, without optimization. CI runs those tests on its optimized build.
