@@ -34,7 +34,7 @@ use xtask_page::page::{self, Profile};
 
 pub(crate) use self::process::measure_stage;
 use self::{
-    Phase::{Background, First, Foreground, Last},
+    Phase::{Background, First, Foreground, Last, Late},
     Set::{Extended, Full, Given, Quick},
     skips::Skip,
     summary::{Report, Times},
@@ -76,12 +76,12 @@ const STAGES: &[Stage] = &[
     // Last in their phase, because they use every core once the foreground stages have ended.
     stage("lessons", Quick, Background, stages::lessons),
     stage("fuzz", Quick, Background, stages::fuzz),
-    stage("site", Full, Last, stages::site),
     // After the background stages, because a browser that is short of CPU takes a challenge's step for an endless loop.
-    stage("journeys", Extended, Last, stages::journeys),
-    // Needs free ports, and the test runner that `web` installs.
-    stage("wasm", Extended, Last, stages::wasm),
-    stage("lab", Extended, Last, stages::lab),
+    stage("journeys", Extended, Late, stages::journeys),
+    // Its real cluster needs free ports. The rest has the lowest priority.
+    stage("wasm", Extended, Late, stages::wasm),
+    stage("lab", Extended, Late, stages::lab),
+    stage("site", Full, Last, stages::site),
     // After the others that use the page, because it prefers the committed module to the compiled one.
     stage("trunk", Extended, Last, stages::trunk),
     stage("plain", Full, Last, stages::plain),
@@ -132,7 +132,9 @@ enum Phase {
     /// Beside the foreground stages and at the lowest priority, so these must not depend on timing. Two run at a time,
     /// because most of them use one core.
     Background,
-    /// After all others have finished.
+    /// After both of those, two at a time.
+    Late,
+    /// After all others, one at a time.
     Last,
 }
 
@@ -308,6 +310,9 @@ fn install_tools(options: &Options<'_>) -> Result<Tools> {
     if selected.iter().any(|stage| stage.name == "trunk") {
         tools.add_trunk()?;
     }
+    if selected.iter().any(|stage| ["web", "wasm"].contains(&stage.name)) && tools::which("node").is_some() {
+        tools::ensure_wasm_test_runner()?;
+    }
     Ok(tools)
 }
 
@@ -336,8 +341,10 @@ impl Run<'_> {
                 reports.extend(background.join().expect("a stage returns its errors"));
             });
         }
-        if !has_failure(&reports) {
-            reports.extend(self.phase(Last));
+        for phase in [Late, Last] {
+            if !has_failure(&reports) {
+                reports.extend(self.phase(phase));
+            }
         }
         Ok(reports)
     }
@@ -352,7 +359,7 @@ impl Run<'_> {
         };
 
         std::thread::scope(|scope| {
-            for _ in 0..if phase == Background { 2 } else { 1 } {
+            for _ in 0..if matches!(phase, Background | Late) { 2 } else { 1 } {
                 scope.spawn(|| {
                     while let Some(stage) = next() {
                         let report = self.report(stage);

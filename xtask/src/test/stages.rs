@@ -53,12 +53,18 @@ pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
 }
 
 pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
+    let host = cmd!(sh, "rustc --print host-tuple").quiet().read()?;
     // The page has no code that depends on the target, so it is linted for the host too, and core is checked only once.
     for targets in ALL_TARGETS {
         let clippy = cargo::low_priority(sh).args(["clippy", "--quiet", "--workspace"]);
-        clippy.arg(targets).args(["--", "-D", "warnings"]).envs([cargo::page()]).run()?;
+        clippy.arg(targets).args(without_c(&host)).args(["--", "-D", "warnings"]).envs([cargo::page()]).run()?;
     }
     Ok(Vec::new())
+}
+
+/// Returns Cargo's arguments that replace the build scripts which compile C for `target`. A check links nothing.
+fn without_c(target: &str) -> [String; 3] {
+    ["ring_core_0_17_14_", "lz4", "zstd"].map(|library| format!("--config=target.{target}.{library}.rustc-link-lib=[]"))
 }
 
 pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
@@ -337,17 +343,16 @@ pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
 /// profile as the web page's build, so that the core crates are not compiled again.
 fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
     tools::ensure_target(sh, tools::WASM)?;
-    tools::ensure_wasm_test_runner()?;
     let test = cargo::low_priority(sh).args(["test", "--profile", "wasm-quick", "--target", tools::WASM]);
+    // The tests embed the lessons, so they cannot share the page's build of that crate, and optimizing it would not pay.
+    let test = test.arg("--config=profile.wasm-quick.package.lab-lessons.opt-level=0");
     let runner = ("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner");
     Ok(cargo::with_unoptimized_tests(test).args(["--package", "lab-web", "--package", "lab-core"]).envs([runner]))
 }
 
 /// Type-checks the binary, the tasks and all their tests for macOS, and `cargo xtask lab` for Windows.
 pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
-    // Replaces the build scripts that need a C compiler for macOS. A check links nothing.
-    let without_c = |library| format!("--config=target.{}.{library}.rustc-link-lib=[]", tools::MACOS);
-    let [ring, lz4, zstd] = ["ring_core_0_17_14_", "lz4", "zstd"].map(without_c);
+    let [ring, lz4, zstd] = without_c(tools::MACOS);
     let [most, other_tests] =
         ALL_TARGETS.map(|targets| ["--workspace", "--exclude", "lab-web", targets, &ring, &lz4, &zstd]);
     let checks: [(&str, &[&str]); 3] =
