@@ -30,6 +30,7 @@ pub const CHECKS: [(&str, &[&str], Check); 6] = [
     ("the shell lint", &["shellcheck"], |sh, _| {
         let scripts = [
             "xtask/failover/measure.sh",
+            "xtask/timed-tests.sh",
             "xtask/unoptimized-tests.sh",
             "examples/connect-files/run.sh",
             "native/tests/kept/archive.sh",
