@@ -26,6 +26,7 @@
 //! | `events KIND,... [node=ID]` | prints the events of these kinds since the last `events`, in order |
 //! | `check` | prints invariant violations |
 //! | `converge` | undoes the faults as the fuzzer does, and fails unless the cluster converges |
+//! | `trial change-path 1 orders-0 remove` | stops the cluster, and checks that it survives that damage (see [`super::survival`]) |
 //! | `exemptions` | prints the exemptions that the checkers have applied since the last `exemptions` |
 //! | `watch`, `mark NAME`, `goal EXPRESSION` | starts collecting evidence, names a view, evaluates a goal (see [`crate::goal`]) |
 //!
@@ -49,7 +50,7 @@ use self::{
     events::{events, until},
     show::{files, log, processed, shares, strays, view},
 };
-use super::{Scenario, Session, World, fuzz::scripted::converge, parse_action};
+use super::{Scenario, Session, World, fuzz::scripted::converge, parse_action, survival::scripted_trial};
 use crate::goal::{Evidence, Expr, Scope};
 
 /// The simulated time that a test script waits for a Kafka command-line tool to exit. It is longer than the minute
@@ -157,6 +158,7 @@ impl Script {
                 Ok(())
             }
             "converge" => converge(world),
+            "trial" => trial(world, &words, out),
             "exemptions" => {
                 exemptions(world, out);
                 Ok(())
@@ -230,6 +232,12 @@ fn check(world: &mut World, out: &mut String) {
         [] => out.push_str("every promise holds\n"),
         broken => broken.iter().for_each(|b| writeln!(out, "BROKEN {b}").expect("text grows")),
     }
+}
+
+fn trial(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
+    let action = parse_action(&words.join(":")).map_err(|why| format!("the action {why}"))?;
+    writeln!(out, "{}", scripted_trial(world, action)?).expect("text grows");
+    Ok(())
 }
 
 fn exemptions(world: &mut World, out: &mut String) {

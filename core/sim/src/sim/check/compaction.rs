@@ -9,7 +9,7 @@ use lab_runtime::machine::Now;
 use lab_server::replica::{PartitionKey, partition::Partition};
 use lab_storage::disk::MemDisk;
 
-use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
+use super::{Checks, Exemption, Findings, committed::Committed, shared_map::SharedMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {
@@ -58,6 +58,21 @@ impl Written {
             hash.finish()
         };
         Some(Self { batch, key: record.key?, value: record.value.map(hash), timestamp: record.timestamp })
+    }
+}
+
+impl Checks {
+    /// Whether compaction may remove the value at `offset` of partition `key`, because a later committed record has its
+    /// key. Before an unclean election, that may have been one of the lost records.
+    pub(in crate::sim) fn is_superseded(&self, key: PartitionKey, offset: i64) -> bool {
+        let Some(history) = self.compaction.histories.get(&key) else { return false };
+        if history.cut.is_some_and(|(_, from)| offset < from) {
+            return true;
+        }
+
+        let Some(record) = history.records.get(offset) else { return false };
+        let mut later = history.records.since(offset + 1);
+        later.any(|(_, it)| it.key == record.key && !self.committed.is_uncommitted(key, it.batch))
     }
 }
 

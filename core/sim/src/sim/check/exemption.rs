@@ -219,6 +219,16 @@ pub(in crate::sim) enum Exemption {
     /// - Test: `exemptions-logs.txt`
     #[strum(serialize = "compacted epoch")]
     CompactedEpoch,
+    // Damaged files (`survival/records.rs`).
+    /// Each replica runs retention and compaction at its own pace, so a record that one still has is gone once another
+    /// leads.
+    /// - Scope: A record that an in-sync replica lacks, if it is below that replica's log start offset, or if a later
+    ///   committed record of a compacted log has its key.
+    /// - End: The trial of that damage.
+    /// - Kafka's behaviour: `LogManager.cleanupLogs` and `LogCleaner` work on each replica separately.
+    /// - Test: `exemptions-logs.txt`
+    #[strum(serialize = "partly removed record")]
+    PartlyRemovedRecord,
     // A producer that the leader does not know yet (`acked.rs`).
     /// A leader accepts any sequence number from a producer that it does not know, so later batches overtake first ones
     /// that went to the previous leader.

@@ -1,7 +1,5 @@
 //! The last fault of a run with safeguards: damage to any files or directories of the stopped cluster (`survival`).
 
-use std::collections::BTreeSet;
-
 use lab_common::{id::NodeId, random, sorted::SortedSet};
 use lab_runtime::{
     command::AdminCommand,
@@ -14,7 +12,7 @@ use crate::{
     program::Process,
     sim::{
         paths::ROOT,
-        survival::{Conditions, Damage, Stopped, is_checked, partly_removed},
+        survival::{Conditions, Damage, Records, Stopped, is_checked, partly_removed},
     },
 };
 
@@ -42,7 +40,7 @@ impl Fuzz {
             return Ok(());
         }
         self.keep_all_records()?;
-        let mut removed = BTreeSet::new();
+        let mut removed = Records::new();
         if self.rng.u8(..3) == 0 {
             // The broker that stays behind may lead again, and may have compacted further than the others.
             removed = partly_removed(&self.world);
@@ -56,7 +54,7 @@ impl Fuzz {
             only_records: false,
         };
         let mut stopped = Stopped::after(&mut self.world, conditions);
-        stopped.excuse(&removed);
+        stopped.excuse(&mut self.world, &removed);
         self.faults += 1;
         while self.world.halted().is_none() {
             let damage = Damage::random(&self.world, &self.servers(), &mut self.rng);

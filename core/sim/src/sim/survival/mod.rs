@@ -12,7 +12,8 @@
 //! undone, for another start. [`search`] tries every path, and the fuzzer random ones.
 //!
 //! In a scripted test, the action is `change-path ID PATH CHANGE`, with `remove`, `empty`, `cut`, `flip`, `backup`,
-//! `older` or `undo`. Damage turns the other checkers off, because they assume intact batches.
+//! `older` or `undo`. Damage turns the other checkers off, because they assume intact batches. The command `trial` runs a
+//! whole trial of such an action.
 
 mod records;
 mod restart;
@@ -26,11 +27,12 @@ use lab_common::{
 use lab_runtime::view::{Action, PathChange};
 use lab_storage::disposal::STRAY_SUFFIX;
 
+pub(super) use self::records::{Records, partly_removed};
 use self::{
-    records::{Record, Records},
+    records::Record,
     restart::{Messages, have_markers, servers, start, stop},
 };
-use super::{World, paths::ROOT, print_action};
+use super::{World, check::Exemption, paths::ROOT, print_action};
 
 const CHANGES: [PathChange; 5] =
     [PathChange::Remove, PathChange::Empty, PathChange::Cut, PathChange::Flip, PathChange::Older];
@@ -81,6 +83,17 @@ pub fn search(mut world: World, conditions: Conditions) -> (usize, Vec<String>) 
         }
     }
     (trials, violations)
+}
+
+/// Stops the cluster of `world`, and runs the trial of one `change-path` action. Returns the outcome as text.
+pub(super) fn scripted_trial(world: &mut World, action: Action) -> Result<String, String> {
+    let Action::ChangePath { node, path, change } = action else { return Err("expected `change-path`".into()) };
+    let stopped = Stopped::after(world, Conditions::default());
+    let mut rng = fastrand::Rng::with_seed(world.seed());
+    let result = stopped.trial(world, &Damage { node, path, change }, &mut rng).ok_or("that changes nothing")?;
+
+    let required: usize = stopped.committed.values().map(BTreeSet::len).sum();
+    Ok(format!("required records: {required}; {}", result.err().unwrap_or_else(|| "the cluster survives".into())))
 }
 
 /// A change to one file or directory.
@@ -145,30 +158,31 @@ impl Stopped {
     pub(super) fn after(world: &mut World, conditions: Conditions) -> Self {
         let mut stopped = Self {
             conditions,
-            committed: Records::new(),
+            committed: records::committed(world),
             has_dynamic_quorum: world.quorum_leader().is_some_and(|(_, raft)| raft.kraft_version() > 0),
             has_every_record: false,
             redundant: BTreeSet::new(),
         };
         for partition in world.view().headline().into_iter().map(|it| it.partition) {
-            if is_checked(&partition.name.topic) {
-                // Each replica compacts its log at its own pace.
-                let logs = partition.isr.iter().map(|id| records::served(world, &partition.name, *id));
-                stopped.committed.insert(partition.name.clone(), logs.reduce(|a, b| &a & &b).unwrap_or_default());
-            }
             if partition.isr.len() > 1 && !partition.allows_unclean_election {
                 stopped.redundant.insert(partition.name);
             }
         }
+        let removed = partly_removed(world);
+        stopped.excuse(world, &removed);
 
         let is_clean = stop(world, conditions.is_crash);
         stopped.redundant.retain(|_| is_clean);
         stopped
     }
 
-    /// No longer requires that `records` are served.
-    pub(super) fn excuse(&mut self, records: &BTreeSet<Record>) {
-        self.committed.values_mut().for_each(|committed| committed.retain(|record| !records.contains(record)));
+    /// No longer requires the `removed` records, which are a result of [`partly_removed`].
+    pub(super) fn excuse(&mut self, world: &mut World, removed: &Records) {
+        for (name, committed) in &mut self.committed {
+            let Some(removed) = removed.get(name).filter(|it| !it.is_disjoint(committed)) else { continue };
+            committed.retain(|record| !removed.contains(record));
+            world.exempted.insert(Exemption::PartlyRemovedRecord.name());
+        }
     }
 
     /// Runs one trial in the stopped `world`. Returns `None` if `damage` would change nothing.
@@ -324,19 +338,6 @@ impl Stopped {
         }
         unserved
     }
-}
-
-/// Returns the records that compaction or retention has removed from only some of their in-sync replicas.
-pub(super) fn partly_removed(world: &World) -> BTreeSet<Record> {
-    let mut removed = BTreeSet::new();
-    for partition in world.view().headline().into_iter().map(|it| it.partition) {
-        let logs: Vec<_> = partition.isr.iter().map(|id| records::served(world, &partition.name, *id)).collect();
-        for log in &logs {
-            let Some(last) = log.last() else { continue };
-            removed.extend(logs.iter().flat_map(|other| other.range(..last)).filter(|record| !log.contains(record)));
-        }
-    }
-    removed
 }
 
 /// Whether the records of `topic` are checked. The other internal topics delete records by themselves.

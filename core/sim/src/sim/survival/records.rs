@@ -9,17 +9,20 @@ use lab_common::{
     id::{NodeId, TopicPartition},
 };
 use lab_protocol::wire::batch::Batch;
+use lab_server::replica::partition::Partition;
+use lab_storage::disk::MemDisk;
 
+use super::is_checked;
 use crate::{program::Process, sim::World};
 
 /// Bounds the search for readable offsets, because a damaged header can raise the end of a log by billions.
 const MAX_FAILED_READS: usize = 10_000;
 
 /// A record's offset, and a hash of its timestamp, key and value.
-pub(super) type Record = (i64, u64);
+pub(in crate::sim) type Record = (i64, u64);
 
 /// Records by their partition.
-pub(super) type Records = BTreeMap<TopicPartition, BTreeSet<Record>>;
+pub(in crate::sim) type Records = BTreeMap<TopicPartition, BTreeSet<Record>>;
 
 /// Returns the intact records in every segment file of every node, wherever that is, and in remote storage.
 pub(super) fn stored(world: &World) -> BTreeSet<Record> {
@@ -29,14 +32,48 @@ pub(super) fn stored(world: &World) -> BTreeSet<Record> {
     segments.iter().chain(world.remote.objects().values()).flat_map(intact).collect()
 }
 
+/// Returns the records that any in-sync replica of a checked partition serves.
+pub(super) fn committed(world: &World) -> Records {
+    let partitions = world.view().headline().into_iter().map(|it| it.partition);
+    let mut committed = Records::new();
+    for partition in partitions.filter(|it| is_checked(&it.name.topic)) {
+        let records = partition.isr.iter().flat_map(|id| served(world, &partition.name, *id)).collect();
+        committed.insert(partition.name, records);
+    }
+    committed
+}
+
+/// Returns those [`committed`] records that retention or compaction has removed from another in-sync replica.
+pub(in crate::sim) fn partly_removed(world: &World) -> Records {
+    let mut removed = committed(world);
+    for partition in world.view().headline().into_iter().map(|it| it.partition) {
+        let Some(records) = removed.get_mut(&partition.name) else { continue };
+        let all = std::mem::take(records);
+        for &id in &partition.isr {
+            let Some((replica, _)) = replica(world, &partition.name, id) else { continue };
+            let is_removed = |(offset, _): &&Record| {
+                *offset < replica.log.log_start_offset()
+                    || world.checks.as_ref().is_some_and(|checks| checks.is_superseded(replica.key, *offset))
+            };
+            records.extend(all.difference(&served(world, &partition.name, id)).filter(is_removed));
+        }
+    }
+    removed
+}
+
+/// Returns the online replica of partition `name` on broker `id`, and its disk.
+fn replica<'a>(world: &'a World, name: &TopicPartition, id: NodeId) -> Option<(&'a Partition, &'a MemDisk)> {
+    let node = world.nodes.iter().find(|node| node.id == id)?;
+    let Some(Process::Broker(broker)) = &node.process else { return None };
+    let replica = broker.replicas().partitions().find(|it| it.offline.is_none() && it.name == *name)?;
+    Some((replica, &node.disk))
+}
+
 /// Returns the committed records of partition `name` that broker `id` can read. Those in remote storage count as
 /// readable if they have its leader epochs.
 pub(super) fn served(world: &World, name: &TopicPartition, id: NodeId) -> BTreeSet<Record> {
     let mut records = BTreeSet::new();
-    let Some(node) = world.nodes.iter().find(|node| node.id == id) else { return records };
-    let Some(Process::Broker(broker)) = &node.process else { return records };
-    let mut replicas = broker.replicas().partitions().filter(|it| it.offline.is_none());
-    let Some(replica) = replicas.find(|it| it.name == *name) else { return records };
+    let Some((replica, disk)) = replica(world, name, id) else { return records };
     let log = &replica.log;
 
     let mut offset = log.local_log_start_offset();
@@ -53,7 +90,7 @@ pub(super) fn served(world: &World, name: &TopicPartition, id: NodeId) -> BTreeS
     // One batch at a time, so that every entry of the offset index is used. A consumer can seek past a damaged one.
     let mut failures = 0;
     while offset < replica.high_watermark() && failures < MAX_FAILED_READS {
-        let batches = log.read_batches(&node.disk, offset, 1).unwrap_or_default();
+        let batches = log.read_batches(disk, offset, 1).unwrap_or_default();
         let Some(batch) = batches.first().filter(|it| it.check_crc().is_ok() && it.header.next_offset() > offset)
         else {
             failures += 1;
