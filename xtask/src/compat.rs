@@ -21,6 +21,8 @@
 
 mod commands;
 mod fixtures;
+mod lessons;
+mod record;
 mod rust;
 
 use std::{
@@ -39,29 +41,25 @@ type Names = BTreeMap<String, BTreeSet<String>>;
 /// Runs `cargo xtask compat`, which fails if a CLI command, flag or public Rust path of an earlier release no longer
 /// exists.
 ///
-/// With `--add`, it instead adds the current names to the lists in `xtask/compat`. `--record` also marks this version as
-/// released.
+/// With `--add`, it instead adds the current names to the lists in `xtask/compat`. `--record` also writes this
+/// version's fixtures, and marks it as released.
 pub fn compat(args: &[String]) -> Result<()> {
-    let is_recording = match args {
-        [] => false,
-        [flag] if flag == "--record" || flag == "--add" => true,
+    let build = || crate::lab::build_for_clients(crate::lab::Build::Checked);
+    match args {
+        [] => check(&build()?),
+        [flag] if flag == "--add" => add_names(&build()?),
+        [flag] if flag == "--record" => record::record(),
         _ => bail!("compat takes --add or --record"),
-    };
-    let binary = crate::lab::build_for_clients(crate::lab::Build::Checked)?;
-    if !is_recording {
-        return check(&binary);
     }
-    for (list, names) in current(&binary)? {
+}
+
+fn add_names(binary: &Path) -> Result<()> {
+    for (list, names) in current(binary)? {
         let mut all = read(&list)?;
         for (owner, names) in names {
             all.entry(owner).or_default().extend(names);
         }
         std::fs::write(list, print(&all))?;
-    }
-    let path = crate::root().join(fixtures::RECORDED);
-    let recorded = std::fs::read_to_string(&path)?;
-    if args == ["--record"] && !recorded.lines().any(|line| line == VERSION) {
-        std::fs::write(path, format!("{recorded}{VERSION}\n"))?;
     }
     Ok(())
 }

@@ -31,7 +31,7 @@ cargo xtask animation                          record the map into docs/pictures
 cargo xtask tools                              install missing tools
 cargo xtask tidy                               run only the file and architecture checks
 cargo xtask lint [LANGUAGE]...                 lint the challenges' programs, the fault examples and web/js
-cargo xtask compat [--add | --record]          check the commands, flags and Rust paths against their lists, add the new ones, or record a release
+cargo xtask compat [--add | --record]          check the commands, flags and Rust paths against their lists, add the new ones, or write a release's names and fixtures
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their directory)
 cargo xtask snippets [--remedies] [BINARY]     compile the lessons' Java, and run it with failing processing and sends
 cargo xtask frameworks [NAME]... [--rewrite]   run the simulator's test cases on the real Java frameworks, and compare or replace their recorded output

@@ -106,7 +106,7 @@ fn the_lessons_of_releases_still_load() {
         assert_eq!(checked.map(|exercise| exercise.is_some()).ok(), Some(exercise.is_some()), "{release}");
         releases.push(release.to_owned());
     }
-    assert!(releases.len() >= 6, "{releases:?}");
+    assert!(releases.len() >= 7, "{releases:?}");
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn every_step_and_question_of_a_release_leads_to_a_current_one() {
 
     let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests")).unwrap().map(Result::unwrap);
     let lists = Vec::from_iter(files.filter(|file| file.file_name().to_string_lossy().starts_with("steps-")));
-    assert!(lists.len() >= 3, "{lists:?}");
+    assert!(lists.len() >= 4, "{lists:?}");
     for list in lists {
         for line in std::fs::read_to_string(list.path()).unwrap().lines().skip(1) {
             assert_leads_to_a_lesson(line);

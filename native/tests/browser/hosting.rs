@@ -4,7 +4,7 @@
 //! # The files of earlier releases
 //!
 //! In `web/testdata`, `VERSION-storage.json` is `kafka-lab.learner` from local storage, and `VERSION-file.json` is the
-//! result of "Save as a file" in the same session.
+//! result of "Save as a file" in the same session. `recording.rs` writes them for a new release.
 //!
 //! - 0.1.0 has no progress file. Its storage was written from the structs in `web/src/memory.rs` at da5608a.
 //! - 0.2.0 has two saved places and an unfinished interview. It was saved by a later build that writes the same fields
@@ -16,6 +16,8 @@
 //!   5428dcc1 saved it.
 //! - 0.6.0 also has answers to "Quiz me" and two tries of a free step, and its interview is at the second question
 //!   about one cluster. The page of f2eb7eb1 saved it.
+//! - 0.7.0 also has answers of each scoring, and mistakes with their text and their cluster. Its interview holds the
+//!   answer to an open question, and asks the question on the cluster. The page of e05dbebe saved it.
 //! - `absorbed-lessons.json` is local storage with progress in lessons that have since been merged, in the fields of
 //!   0.3.0. `web/src/state/memory/merged.rs` reads it.
 //!
@@ -23,9 +25,6 @@
 //!
 //! `VERSION-report-passed.json` and `VERSION-report-failed.json` come from that release's
 //! `challenge run durable-producer --seed 5 --report`, of `kafka-lab produce` with `--acks all` and `--acks 1`.
-//!
-//! For a new release, add both reports. Then open the passed one, play the lesson `isr` up to the verdict on a wrong
-//! prediction, leave an interview unfinished, use whatever the release newly stores, and add both progress files.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -38,6 +37,7 @@ use lab_lessons::merged;
 use serde_json::{Value, json};
 
 use crate::{
+    interview::Candidate,
     kept::{fixtures, until_step},
     page::Page,
     server::Server,
@@ -84,7 +84,7 @@ async fn until_shown(page: &Page, expression: &str, text: &str) -> String {
 
 /// Returns the learner's saved progress, as the JSON that the settings dialog's "Save as a file" link downloads. Leaves
 /// the dialog open.
-async fn saved_file(page: &Page) -> Value {
+pub async fn saved_file(page: &Page) -> Value {
     if page.try_find("dialog", "Settings").await.is_none() {
         open_settings(page).await;
     }
@@ -254,6 +254,36 @@ async fn progress_of_0_6_0_resumes_its_tries_and_its_chain_of_questions() {
     until_shown(&page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question 2 of 3").await;
     until_shown(&page, "document.querySelector('form[aria-label=Question]')?.innerText ?? ''", "invoices").await;
     page.close().await;
+}
+
+#[tokio::test]
+async fn progress_of_0_7_0_reopens_its_mistakes_and_keeps_the_held_answer() {
+    let Some(server) = Server::serve() else { return };
+    let candidate = Candidate { page: Page::open(&server.url("/#course"), 1440, 900).await };
+    let page = &candidate.page;
+    let text =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata/0.7.0-storage.json")).unwrap();
+    store(page, "learner", &text).await;
+    page.reload().await;
+
+    page.goto(&server.url("/#interview")).await;
+    candidate.wait_for_place("Question 4 of 4, on the cluster").await;
+    page.press_button("Skip question").await;
+    until_shown(page, "document.querySelector('.iv-given p')?.innerText ?? ''", "A follower takes over.").await;
+
+    // Each question names the brokers or topics of its stored cluster. The review omits an interview's lead-in.
+    let stored: Value = serde_json::from_str(&text).expect("JSON");
+    for origin in ["run", "item"] {
+        let mut answers = stored["answers"].as_array().expect("answers").iter();
+        let mistake = answers.find(|answer| answer["origin"][origin].is_object()).expect(origin);
+        page.goto(&server.url(&format!("/#review=cluster%2F{}", mistake["quiz"].as_str().expect("a name")))).await;
+        let question = "document.querySelector('form[aria-label=Question]')?.textContent ?? ''";
+        let lead_in = mistake["origin"]["item"]["says"].as_str().unwrap_or_default();
+        let stem = mistake["stem"].as_str().expect("a text").trim_start_matches(lead_in).trim();
+        until_shown(page, question, &stem.replace('`', "")).await;
+    }
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    candidate.page.close().await;
 }
 
 #[tokio::test]

@@ -12,8 +12,8 @@ const VERDICT: &str = "[...document.querySelectorAll('form [role=status]')].map(
 pub const SKIP: &str = "document.querySelector('.iv-skip')?.click()";
 const PLACE: &str = "document.querySelector('.iv-place')?.innerText ?? ''";
 
-struct Candidate {
-    page: Page,
+pub struct Candidate {
+    pub page: Page,
 }
 
 impl Candidate {
@@ -42,12 +42,12 @@ impl Candidate {
         self.page.press("Enter").await;
     }
 
-    async fn wait_for_place(&self, place: &str) {
+    pub async fn wait_for_place(&self, place: &str) {
         self.page.until(place, PLACE, |shown| shown == place).await;
     }
 
     /// Enters an arbitrary answer to the displayed quiz question, without submitting it.
-    async fn answer(&self) {
+    pub async fn answer(&self) {
         let page = &self.page;
         page.find("form", "Question").await;
         if page.try_find("list", "Your order").await.is_some() {
@@ -64,7 +64,7 @@ impl Candidate {
         page.press(if is_number { "7" } else { " " }).await;
     }
 
-    async fn lock_in(&self, sure: &str) {
+    pub async fn lock_in(&self, sure: &str) {
         self.page.choose("radio", sure).await;
         self.page.press_button("Lock in").await;
         self.page.eval(SKIP).await;

@@ -1,7 +1,7 @@
 //! The addresses that earlier releases gave out still open: links, embedded views, plain pages and searches.
 //!
-//! Each release since 0.5.0 has these files in `web/testdata`. Copy the addresses from the release's own page, without
-//! the scheme and host. A `.txt` file has one on each line.
+//! Each release since 0.5.0 has these files in `web/testdata`, which `recording.rs` writes. They have the addresses of the
+//! release's own page, without the scheme and host. A `.txt` file has one on each line.
 //!
 //! - `VERSION-links.txt`: The links that **Share** gives for a lesson's step, for the Sandbox after `kill 1`, and for a
 //!   rerun of that session with another setting. From 0.6.0, also for sessions with the release's new actions and
@@ -79,9 +79,9 @@ fn value(address: &str, name: &str) -> String {
     values(address, name).pop().unwrap_or_else(|| panic!("{address} has no {name}"))
 }
 
-/// Opens `address` in a new document, even if only its fragment differs, and does not wait for `window.lab`.
-async fn load(page: &Page, server: &Server, address: &str) {
-    page.eval(&format!("history.replaceState(null, '', {})", json!(server.url(address)))).await;
+/// Opens `url` in a new document, even if only its fragment differs, and does not wait for `window.lab`.
+pub async fn load(page: &Page, url: &str) {
+    page.eval(&format!("history.replaceState(null, '', {})", json!(url))).await;
     page.reload_document().await;
 }
 
@@ -109,7 +109,7 @@ async fn embedded_views_of_releases_play() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), 900, 720).await;
     for address in lines("-embedded.txt") {
-        load(&page, &server, &address).await;
+        load(&page, &server.url(&address)).await;
         assert_eq!(page.text("h1").await, value(&address, "title"));
 
         page.press_button("Start").await;
@@ -167,17 +167,22 @@ async fn seek_to_end(page: &Page, address: &str) {
     assert_eq!(page.text(".em-caption").await, text(captions.last()), "{address}");
 }
 
+/// Opens the list of the plain pages, and returns their paths.
+pub async fn plain_pages(page: &Page, server: &Server) -> BTreeSet<String> {
+    load(page, &server.url("/embed.html#plain=")).await;
+    page.press_button("Start").await;
+    let list = page.until("the list", "document.querySelector('[data-plain]')?.textContent", Value::is_string).await;
+    let list = list.as_str().unwrap();
+    let pages: Vec<Value> = serde_json::from_str(list).expect(list);
+    pages.iter().map(|page| page["path"].as_str().unwrap().to_owned()).collect()
+}
+
 /// Tests the list from which `cargo xtask site` writes the pages, because writing them takes too long for CI.
 #[tokio::test]
 async fn plain_pages_of_releases_keep_their_paths() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), 900, 720).await;
-    load(&page, &server, "/embed.html#plain=").await;
-    page.press_button("Start").await;
-    let list = page.until("the list", "document.querySelector('[data-plain]')?.textContent", Value::is_string).await;
-    let list = list.as_str().unwrap();
-    let current: Vec<Value> = serde_json::from_str(list).expect(list);
-    let current = BTreeSet::from_iter(current.iter().map(|page| page["path"].as_str().unwrap().to_owned()));
+    let current = plain_pages(&page, &server).await;
 
     let released = lines("-plain-pages.txt");
     let gone = Vec::from_iter(released.difference(&current));
@@ -193,23 +198,28 @@ async fn plain_pages_of_releases_keep_their_paths() {
     page.close().await;
 }
 
-#[tokio::test]
-async fn searches_and_stored_formats_of_releases_find_their_records() {
-    let Some(server) = Server::dev(&["--topic", "counts:2"]) else { return };
+/// Starts a cluster with the records that the searches of releases look for.
+pub fn cluster_with_counts() -> Option<Server> {
+    let server = Server::dev(&["--topic", "counts:2"])?;
     let produce = "produce counts --key-separator = --key-format long --value-format double --partition 1";
     run(&server, &Vec::from_iter(produce.split(' ')), "42=0.5\n7=1\n42=2.5\n");
+    Some(server)
+}
 
+#[tokio::test]
+async fn searches_and_stored_formats_of_releases_find_their_records() {
+    let Some(server) = cluster_with_counts() else { return };
     let page = Page::open(&server.url("/#course"), 1440, 900).await;
     for path in fixtures("-search.json") {
         let search: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
         page.eval("localStorage.clear()").await;
-        load(&page, &server, search["address"].as_str().unwrap()).await;
+        load(&page, &server.url(search["address"].as_str().unwrap())).await;
         until_text(&page, "section[aria-label=Record]", "2.5").await;
         until_offsets(&page, [2]).await;
 
         // This address names no formats, so only the stored ones can decode the key.
         page.eval(&format!("localStorage.clear(); void Object.assign(localStorage, {})", search["storage"])).await;
-        load(&page, &server, "/#topic=counts&filter=key%20%3D%3D%2042").await;
+        load(&page, &server.url("/#topic=counts&filter=key%20%3D%3D%2042")).await;
         until_offsets(&page, [2, 0]).await;
     }
     assert_eq!(page.console_errors().await, NONE);

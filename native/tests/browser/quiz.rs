@@ -15,7 +15,7 @@ const KIND: &str = "document.querySelector('.qz-panel form')?.dataset.kind ?? nu
 const PANEL: &str = "document.querySelector('.qz-panel')?.innerText ?? ''";
 
 /// Requests questions, which come in a random order, until one is of this `kind`.
-async fn pose(page: &Page, kind: &str) {
+pub async fn pose(page: &Page, kind: &str) {
     for _ in 0..100 {
         page.press_button("Quiz me").await;
         page.until("a question", "!document.querySelector('.qz-panel progress')", |it| it == true).await;

@@ -90,16 +90,7 @@ impl Server {
     }
 
     fn spawn(args: &[&str]) -> Option<Child> {
-        for tool in ["chromium", "chromedriver"] {
-            let found = std::env::var_os("PATH")
-                .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join(tool).is_file()));
-            if !found {
-                skip::missing_tool(tool);
-                return None;
-            }
-        }
-        if !Path::new(env!("CARGO_TARGET_TMPDIR")).join("../page/index.html").exists() {
-            skip::missing_tool("the page, which `cargo xtask page` builds");
+        if !has_browser_and_page() {
             return None;
         }
 
@@ -124,6 +115,24 @@ impl Drop for Server {
         let _ = Command::new("kill").arg(self.child.id().to_string()).status();
         let _ = self.child.wait();
     }
+}
+
+/// Whether Chromium is installed and the page is built. If not, reports the test as skipped.
+pub fn has_browser_and_page() -> bool {
+    for tool in ["chromium", "chromedriver"] {
+        let found = std::env::var_os("PATH")
+            .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join(tool).is_file()));
+        if !found {
+            skip::missing_tool(tool);
+            return false;
+        }
+    }
+
+    let is_built = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../page/index.html").exists();
+    if !is_built {
+        skip::missing_tool("the page, which `cargo xtask page` builds");
+    }
+    is_built
 }
 
 /// Returns the path of the `kafka-lab` binary under test. That is the release binary if `cargo xtask test` has built

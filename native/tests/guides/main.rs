@@ -59,11 +59,18 @@ fn the_commands_of_every_page_succeed() {
         pages.retain(|(blocks, _)| blocks.iter().all(|block| !block.script.contains("kcat")));
     }
 
-    let failures: Vec<String> = thread::scope(|scope| {
+    let results = thread::scope(|scope| {
         let running: Vec<_> = pages.iter().map(|(blocks, _)| scope.spawn(|| check_page(blocks))).collect();
-        running.into_iter().filter_map(|page| page.join().unwrap().err()).collect()
+        Vec::from_iter(running.into_iter().map(|page| page.join().unwrap()))
     });
+    let failures = Vec::from_iter(results.iter().filter_map(|result| result.clone().err()));
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+
+    if let Some(root) = env::var_os("LAB_FIXTURES") {
+        let transcripts = pages.iter().zip(results.iter().flatten());
+        let transcripts = transcripts.map(|((blocks, name), printed)| released::transcript(name, blocks, printed));
+        released::record(Path::new(&root), transcripts);
+    }
 }
 
 #[test]
@@ -87,7 +94,7 @@ fn a_page_must_show_what_its_commands_print() {
     }
     let check = |shown: &str| {
         let page = format!("```sh\necho 'took  5 ms'; echo tea >&2\n```\n\n{shown}\n```\n");
-        check_page(&blocks("page.md", &page))
+        check_page(&blocks("page.md", &page)).map(drop)
     };
 
     assert_eq!(check("```text\ntea\n...\ntook * ms"), Ok(()));
@@ -157,8 +164,8 @@ fn blocks(name: &str, page: &str) -> Vec<Block> {
 }
 
 /// Runs a guide's blocks, and describes those that failed or did not print what the guide shows. A reader sees both
-/// standard output and standard error, so both count.
-fn check_page(blocks: &[Block]) -> Result<(), String> {
+/// standard output and standard error, so both count. Returns the standard output of each block.
+fn check_page(blocks: &[Block]) -> Result<Vec<String>, String> {
     let sandbox = run_blocks(blocks)?;
 
     let mut differences = Vec::new();
@@ -174,13 +181,12 @@ fn check_page(blocks: &[Block]) -> Result<(), String> {
             differences.push(format!("{location}: these lines are missing\n{missing}\n--- output\n{printed}"));
         }
     }
-    if differences.is_empty() { Ok(()) } else { Err(differences.join("\n")) }
+    if differences.is_empty() { Ok(sandbox.standard_outputs()) } else { Err(differences.join("\n")) }
 }
 
 /// Returns the lines of `shown` that `printed` lacks, ignoring order and spacing. `*` stands for any text, and a line
 /// `...` for lines that are left out.
 fn missing_lines(shown: &str, printed: &str) -> Vec<String> {
-    let compact = |line: &str| Vec::from_iter(line.split_whitespace()).join(" ");
     let mut lines = Vec::from_iter(printed.lines().map(compact));
 
     let mut missing = Vec::new();
@@ -196,9 +202,13 @@ fn missing_lines(shown: &str, printed: &str) -> Vec<String> {
     missing
 }
 
+fn compact(line: &str) -> String {
+    Vec::from_iter(line.split_whitespace()).join(" ")
+}
+
 /// Runs a guide's blocks, and returns the standard output of each.
 fn run_page(blocks: &[Block]) -> Result<Vec<String>, String> {
-    Ok(run_blocks(blocks)?.started.iter().map(|started| read(&started.log)).collect())
+    Ok(run_blocks(blocks)?.standard_outputs())
 }
 
 /// Runs a guide's shell code blocks in order, isolated in new Linux namespaces. The error describes the first that
@@ -264,6 +274,10 @@ impl<'a> Sandbox<'a> {
             .expect("nsenter is installed with unshare");
         self.started.push(Started { block, process, log });
         self.started.last_mut().unwrap()
+    }
+
+    fn standard_outputs(&self) -> Vec<String> {
+        self.started.iter().map(|started| read(&started.log)).collect()
     }
 }
 

@@ -2,13 +2,11 @@
 //!
 //! `released/VERSION.md` has each page's blocks under a heading. A `text` block lists lines that the block before it must
 //! print to standard output, in any order and with any spacing. In those, `*` stands for what differs between runs.
-//! With `RECORD=VERSION` and that release's binary in `KAFKA_LAB`, the test prints the file with the actual output.
+//! `cargo xtask compat --record` writes the file, with the lines of the manual's own `text` blocks.
 
-use std::{collections::BTreeMap, env, fs, path::Path, sync::Mutex, thread};
+use std::{collections::BTreeMap, fs, path::Path, sync::Mutex, thread};
 
-use regex_lite::Regex;
-
-use super::{Block, blocks, has_namespaces, has_tool, run_page};
+use super::{Block, blocks, compact, has_namespaces, has_tool, missing_lines, run_page};
 
 /// The number of pages that run at a time. They mostly wait for their clusters.
 const THREADS: usize = 8;
@@ -19,17 +17,15 @@ fn the_examples_of_each_release_print_what_they_printed() {
         return;
     }
     let _alone = super::ALONE.lock();
-    let recorded = env::var("RECORD").ok();
 
     // A page that several releases share runs once.
-    let mut pages = BTreeMap::<Vec<String>, Vec<(String, Vec<Block>)>>::new();
-    let versions = include_str!("../../../xtask/compat/releases.txt").lines();
-    for version in versions.filter(|version| recorded.as_ref().is_none_or(|it| it == version)) {
+    let mut pages = BTreeMap::<Vec<String>, Vec<Vec<Block>>>::new();
+    for version in include_str!("../../../xtask/compat/releases.txt").lines() {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/guides/released/{version}.md"));
         for page in fs::read_to_string(file).unwrap().split("\n## ").skip(1) {
             let name = page.lines().next().unwrap();
             let blocks = blocks(&format!("{version}, {name}"), page);
-            pages.entry(blocks.iter().map(|it| it.script.clone()).collect()).or_default().push((name.into(), blocks));
+            pages.entry(blocks.iter().map(|it| it.script.clone()).collect()).or_default().push(blocks);
         }
     }
     assert!(!pages.is_empty());
@@ -38,13 +34,11 @@ fn the_examples_of_each_release_print_what_they_printed() {
     let work = || {
         let mut failures = Vec::new();
         for copies in std::iter::from_fn(|| waiting.lock().unwrap().next()) {
-            let (name, blocks) = &copies[0];
-            match run_page(blocks) {
-                Ok(printed) if recorded.is_some() => println!("## {name}\n\n{}", transcript(blocks, &printed)),
+            match run_page(&copies[0]) {
                 Ok(printed) => failures.extend(
                     copies
                         .iter()
-                        .flat_map(|(_, blocks)| blocks.iter().zip(&printed))
+                        .flat_map(|blocks| blocks.iter().zip(&printed))
                         .filter_map(|(block, printed)| difference(block, printed)),
                 ),
                 Err(failure) => failures.push(failure),
@@ -66,32 +60,44 @@ fn with_current_lesson(line: String) -> String {
 }
 
 fn difference(block: &Block, printed: &str) -> Option<String> {
-    let compact = |line: &str| Vec::from_iter(line.split_whitespace()).join(" ");
-    let mut lines = Vec::from_iter(printed.lines().map(compact));
-    let mut missing = Vec::new();
-    for expected in block.output.lines().map(compact).map(with_current_lesson) {
-        let pattern = Regex::new(&format!("^{}$", regex_lite::escape(&expected).replace(r"\*", ".*"))).unwrap();
-        match lines.iter().position(|line| pattern.is_match(line)) {
-            // A pattern may have matched the line that a later one needs.
-            Some(_) if expected.contains('*') => {}
-            Some(index) => drop(lines.remove(index)),
-            None => missing.push(expected),
-        }
-    }
+    let expected = Vec::from_iter(block.output.lines().map(compact).map(with_current_lesson));
+    let missing = missing_lines(&expected.join("\n"), printed);
     (!missing.is_empty())
         .then(|| format!("{}: these lines are missing\n{}\n--- output\n{printed}", block.location, missing.join("\n")))
 }
 
-fn transcript(blocks: &[Block], printed: &[String]) -> String {
-    let block = |(block, printed): (&Block, &String)| {
-        format!(
-            "```sh{}\n{}```\n\n```text\n{}\n```\n",
-            if block.is_server { " server" } else { "" },
-            block.script,
-            printed.trim_end()
-        )
-    };
-    Vec::from_iter(blocks.iter().zip(printed).map(block)).join("\n")
+/// Writes this version's file below `root`, which stands for the repository.
+pub(super) fn record(root: &Path, transcripts: impl Iterator<Item = String>) {
+    let version = env!("CARGO_PKG_VERSION");
+    let text = format!("# The examples of release {version}\n{}", String::from_iter(transcripts));
+    fs::write(root.join(format!("native/tests/guides/released/{version}.md")), text).unwrap();
+}
+
+/// Returns the section of the page `name`: its blocks, each with those of its lines that it `printed` to standard output.
+pub(super) fn transcript(name: &str, blocks: &[Block], printed: &[String]) -> String {
+    let mut text = format!("\n## {name}\n");
+    for (block, printed) in blocks.iter().zip(printed) {
+        text += &format!("\n```sh{}\n{}```\n", if block.is_server { " server" } else { "" }, block.script);
+
+        let mut lines = String::new();
+        for line in block.output.lines().map(compact).filter(|line| !line.is_empty() && line != "...") {
+            let longer = format!("{lines}{line}\n");
+            if missing_lines(&longer, printed).is_empty() {
+                lines = longer;
+            }
+        }
+        if !lines.is_empty() {
+            text += &format!("\n```text\n{lines}```\n");
+        }
+    }
+    text
+}
+
+#[test]
+fn a_transcript_keeps_the_patterns_of_standard_output() {
+    let page = blocks("page", "```sh\ntrue\n```\n\n```text\ntook  * ms\n...\nwarning\ntea\ntea\n```\n");
+    let text = transcript("page", &page, &["tea\nleader 2\ntook 5 ms\n".into()]);
+    assert_eq!(text, "\n## page\n\n```sh\ntrue\n```\n\n```text\ntook * ms\ntea\n```\n");
 }
 
 #[test]

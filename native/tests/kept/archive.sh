@@ -1,22 +1,39 @@
 #!/usr/bin/env bash
-# Writes VERSION.tar.gz into the current directory with a release's binary: archive.sh BINARY VERSION
+# Writes the archive of a release with its binary, for `cargo xtask compat --record`: archive.sh BINARY ARCHIVE
 # It needs kcat and curl, and the ports 34092 to 34094, 34099 and 34192 to 34194.
-set -euo pipefail
+set -Eeuo pipefail
 LAB=$(realpath "$1")
 export LAB
-archive=$PWD/$2.tar.gz
+archive=$(realpath "$2")
 kept=/tmp/kept
 registry=http://127.0.0.1:34099
 mkdir "$kept"
 cd "$kept"
-trap 'jobs -p | xargs -r kill; wait; rm -rf "$kept" "$kept.log"' EXIT
+trap 'jobs -p | xargs -r kill; wait; rm -rf "$kept" "$kept.log" "$kept.out"' EXIT
+
+# The commands' output is shown only after a failure.
+exec 3>&2 >"$kept.out" 2>&1
+trap '{ echo "archive.sh:$LINENO failed"; tail "$kept.out" "$kept.log"; } >&3' ERR
+
+# Waits until the shell command $1 succeeds.
+await() {
+  local deadline=$((SECONDS + 120))
+  until eval "$1"; do
+    if ((SECONDS > deadline)); then
+      echo "timed out waiting for: $1"
+      return 1
+    fi
+    sleep 1
+  done
+}
 
 # Starts a cluster in the directory $1, and selects it for the commands that follow.
 start() {
+  echo "starting the cluster $1" >&3
   export KAFKA_LAB_DIR=$kept/$1
   : >"$kept.log"
   "$LAB" up --port 34092 --http 127.0.0.1:0 "${@:2}" >"$kept.log" 2>&1 &
-  until grep -q ^ready "$kept.log"; do sleep 1; done
+  await "grep -q ^ready $kept.log"
 }
 
 # Likewise, with one node.
@@ -39,12 +56,12 @@ crash() {
 
 # Waits until both brokers are in the ISR of the topic $1.
 await_isr() {
-  until "$LAB" topics describe "$1" --json | grep -Eq '"isr":\[[12],[12]\]'; do sleep 1; done
+  await "'$LAB' topics describe $1 --json | grep -Eq 'isr.:\[[12],[12]\]'"
 }
 
 # Waits until a broker has set records of the topic $1 aside.
 await_set_aside() {
-  until "$LAB" status --json | grep -q "/$1-0\."; do sleep 1; done
+  await "'$LAB' status --json | grep -qF /$1-0."
 }
 
 post() {
@@ -82,15 +99,22 @@ done
 move() { echo "{\"topic\":\"moved\",\"partition\":$1,\"replicas\":[1],\"log_dirs\":[\"$kept/storage/node-1/data-2\"]}"; }
 echo "{\"partitions\":[$(move 0),$(move 1)]}" >move.json
 "$LAB" tool kafka-reassign-partitions --execute --reassignment-json-file move.json
-until [ -z "$(find storage/node-1/data -name 'moved-*')" ]; do sleep 1; done
+await "! compgen -G 'storage/node-1/data/moved-*'"
 rm move.json
 
 # Three remote segments, whose local copies are deleted.
 "$LAB" topics create history --config remote.storage.enable=true --config local.retention.ms=1000 --config retention.ms=-1
 for last in 3 6 9; do
   seq -f 'event %g' $((last - 2)) $last | "$LAB" produce history
-  until "$LAB" tool kafka-get-offsets --topic history --time earliest-local | grep -q "history:0:$last"; do sleep 1; done
+  await "'$LAB' tool kafka-get-offsets --topic history --time earliest-local | grep -q history:0:$last"
 done
+
+# A dead letter that was sent back, which `resend` records in a group.
+"$LAB" topics create jobs --config retention.ms=-1
+"$LAB" topics create jobs-dlq --config retention.ms=-1
+"$LAB" produce jobs --value print
+"$LAB" produce jobs-dlq --value print --header=__streams.errors.{topic=jobs,partition=0,offset=0}
+"$LAB" resend jobs-dlq
 
 # A schema of each format with a record, a map that is spelled as Java sends it, and a soft-deleted version.
 echo '{"type": "record", "name": "Stock", "fields": [{"name": "units", "type": "int"}]}' >stock.avsc
@@ -125,10 +149,11 @@ for node in 1 101; do
 done
 rm replicated/node-*/recording
 
-# Two brokers, of which the first sets three directories aside.
+# Two brokers, of which the first sets two directories aside. The second has a setting of its own.
 pair=(--brokers 2 --controllers 1)
 start set-aside "${pair[@]}"
 stop
+echo 'log.retention.hours=9999' >>set-aside/node-2/server.properties
 
 # Every node's metadata is restored from a backup that lacks a topic, so its whole replica is set aside.
 tar cf metadata.tar --sparse set-aside/node-*/data/__cluster_metadata-*
@@ -148,7 +173,7 @@ await_set_aside unknown
   --config internal.segment.bytes=100
 "$LAB" produce unclean --value before
 for number in 1 2 3; do
-  "$LAB" produce repaired --value "duplicate $number"
+  "$LAB" produce repaired --value "part $number"
 done
 
 # Broker 2 misses three records, and wins an unclean election.
@@ -162,22 +187,30 @@ await_set_aside unclean
 await_isr unclean
 await_isr repaired
 
-# A follower loses its oldest segment, so it sets the others aside and fetches every record again.
-"$LAB" stop 1
-rm set-aside/node-1/data/repaired-0/00000000000000000000.*
-"$LAB" start 1 --wait
-await_set_aside repaired
-await_isr unclean
-await_isr repaired
-stop
+# Broker 1 loses a segment while the other replica is down, and lists its offsets in `lost-offsets`.
+stop_with_a_hole() {
+  "$LAB" stop 2
+  "$LAB" stop 1
+  rm set-aside/node-1/data/repaired-0/00000000000000000001.*
+  "$LAB" start 1 --wait
+  await "test -s set-aside/node-1/data/repaired-0/lost-offsets"
+  stop
+}
+stop_with_a_hole
 
-# A broker that starts with those directories.
+# A broker that starts with those directories, and fills the hole.
 start set-aside "${pair[@]}" --record
+await "! test -e set-aside/node-1/data/repaired-0/lost-offsets"
 await_isr unclean
 await_isr repaired
 stop
 mv set-aside/node-1/recording recordings/set-aside-1.recording
 rm set-aside/node-*/recording
+
+start set-aside "${pair[@]}"
+await_isr unclean
+await_isr repaired
+stop_with_a_hole
 
 # A broker and a controller that recover their logs after a kill. Only the recordings are kept.
 start killed "${pair[@]}"

@@ -1,7 +1,7 @@
 //! Data directories, links and recordings written by earlier releases still open. `tests/kept` has the files.
 //!
 //! The archives were written by the commits da5608a (0.1.0), 2addba7 (0.2.0), 59d0acb6 (0.3.0), 3313c242 (0.4.0),
-//! 5428dcc1 (0.5.0) and f2eb7eb1 (0.6.0).
+//! 5428dcc1 (0.5.0), f2eb7eb1 (0.6.0) and e05dbebe (0.7.0). `cargo xtask compat --record` writes the next one.
 //!
 //! `kafka-4.3-recordings.tgz` has two recordings of a node of the last build that followed Kafka 4.3, which calls
 //! itself 0.4.0. Java's 4.4.0 clients and the lab's tools sent it the requests whose responses Kafka 4.4 changed.
@@ -16,11 +16,13 @@
 //! - `link.txt`, `link.json`, since 0.1.0: A link, and the result of its replay.
 //! - `secure`, since 0.3.0: The directory of a secured cluster, whose certificates are valid for ten years.
 //! - `storage`, since 0.4.0: A cluster with two log directories, a moved replica, remote segments and `_schemas`.
+//!   From 0.7.0 it has a dead letter that `resend` has sent back.
 //! - `schemas.json`, since 0.4.0: The schemas, IDs and GUIDs that its registry served.
 //! - `replicated`, since 0.5.0: Three brokers and three controllers that were shut down cleanly.
 //! - `set-aside`, since 0.6.0: Two brokers and a controller. Broker 1 has set aside the records that `unclean` lost in
-//!   an unclean election, duplicates of those that `repaired` serves, and the whole replica of `unknown`, a topic that
-//!   the restored metadata lacks.
+//!   an unclean election, and the whole replica of `unknown`, a topic that the restored metadata lacks. In 0.6.0 it
+//!   also has duplicates of those that `repaired` serves. From 0.7.0 each such directory has `set-aside.json`, each node's
+//!   configuration has a copy, and broker 1 has a hole in `repaired`, which it lists in `lost-offsets`.
 
 use std::{
     collections::BTreeMap,
@@ -51,19 +53,23 @@ fn releases() -> Vec<String> {
     let files = crate::checkout::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));
     let names = files.iter().map(|path| path.file_name().unwrap().to_str().unwrap());
     let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
-    assert!(releases.len() >= 6, "{releases:?}");
+    assert!(releases.len() >= 7, "{releases:?}");
     releases
+}
+
+fn is_since(release: &str, first: &str) -> bool {
+    let numbers = |version: &str| Vec::from_iter(version.split('.').map(|part| part.parse::<u32>().expect(version)));
+    numbers(release) >= numbers(first)
 }
 
 /// Runs `test` for the release `first` and each later one. They run at the same time, because a cluster that was killed
 /// mostly waits for its broker session to expire.
 fn for_releases_since(first: &str, test: impl Fn(&str) + Sync) {
-    let numbers = |version: &str| Vec::from_iter(version.split('.').map(|part| part.parse::<u32>().expect(version)));
     let releases = releases();
     assert!(releases.iter().any(|release| release == first), "{first} has no archive");
 
     thread::scope(|scope| {
-        for release in releases.iter().filter(|release| numbers(release) >= numbers(first)) {
+        for release in releases.iter().filter(|release| is_since(release, first)) {
             thread::Builder::new().name(release.clone()).spawn_scoped(scope, || test(release)).unwrap();
         }
     });
@@ -92,18 +98,28 @@ fn start_with(release: &str, entry: &str, options: &[&str]) -> Cluster {
 
 /// Like [`start`], for a cluster of these `nodes` and with only these options of `up`.
 fn start_nodes(release: &str, entry: &str, nodes: &[u32], options: &[&str]) -> Cluster {
-    Cluster::prepared(options, |directory, port| {
-        extract(release, entry, directory);
+    Cluster::prepared(options, |directory, port| copy_cluster(release, entry, nodes, directory, port))
+}
 
-        let properties = nodes.iter().map(|node| directory.join(format!("node-{node}/server.properties")));
-        for file in properties.chain([directory.join("cluster.json")]) {
-            let mut text = fs::read_to_string(&file).unwrap();
-            for offset in [0, 1, 2, 100, 101, 102] {
-                text = text.replace(&(PORT + offset).to_string(), &(port + offset).to_string());
-            }
-            fs::write(file, text).unwrap();
+/// Extracts the cluster directory `entry` into `directory`, and moves its ports to those that begin at `port`.
+fn copy_cluster(release: &str, entry: &str, nodes: &[u32], directory: &Path, port: u16) {
+    extract(release, entry, directory);
+
+    let mut files = vec!["cluster.json".to_owned()];
+    for node in nodes {
+        files.push(format!("node-{node}/server.properties"));
+        if is_since(release, "0.7.0") {
+            files.push(format!(".node-{node}.properties"));
         }
-    })
+    }
+
+    for file in files.iter().map(|name| directory.join(name)) {
+        let mut text = fs::read_to_string(&file).unwrap();
+        for offset in [0, 1, 2, 100, 101, 102] {
+            text = text.replace(&(PORT + offset).to_string(), &(port + offset).to_string());
+        }
+        fs::write(file, text).unwrap();
+    }
 }
 
 /// Asserts that a cluster started from an earlier release's directory still has its records, committed offsets and
@@ -160,13 +176,16 @@ fn directories_since_0_3_0_also_keep_their_groups_quotas_and_security() {
 }
 
 #[test]
-fn directories_since_0_4_0_keep_their_disks_remote_segments_and_schemas() {
+fn directories_since_0_4_0_keep_their_disks_remote_segments_schemas_and_resends() {
     for_releases_since("0.4.0", |release| {
         let cluster = start_with(release, "storage", &["--disks", "2", "--tiered", "--schema-registry", "0"]);
         assert_eq!(sorted_lines(&cluster.control(&["consume", "moved", "--exit"])), ["partition 0", "partition 1"]);
         assert!(cluster.dir.path().join("node-1/data-2/moved-0").is_dir(), "{release}: the replica left its disk");
         assert_tiering_resumes(&cluster);
         assert_schemas_unchanged(release, &cluster);
+        if is_since(release, "0.7.0") {
+            assert_resend_is_recorded(&cluster);
+        }
     });
 }
 
@@ -220,6 +239,40 @@ fn records_that_0_6_0_set_aside_stay_readable_and_outlive_a_topic_of_their_name(
         await_replicated(&cluster, topic, NEW_VALUES);
     }
     assert_kept(&cluster, "after the restart");
+}
+
+#[test]
+fn directories_since_0_7_0_keep_their_configuration_copies_holes_and_set_aside_notes() {
+    for_releases_since("0.7.0", |release| {
+        let original = tempfile::tempdir().unwrap();
+        extract(release, "set-aside", original.path());
+        let cluster = Cluster::prepared(&["--brokers", "2", "--controllers", "1"], |directory, port| {
+            copy_cluster(release, "set-aside", &[1, 2, 101], directory, port);
+            fs::remove_file(directory.join("node-2/server.properties")).unwrap();
+        });
+
+        // Only the copy has this setting.
+        let restored = fs::read_to_string(cluster.dir.path().join("node-2/server.properties")).unwrap();
+        assert!(restored.contains("log.retention.hours=9999"), "{release}: {restored}");
+
+        await_replicated(&cluster, "unclean", "before\nafter\n");
+        let holes = "node-1/data/repaired-0/lost-offsets";
+        assert!(original.path().join(holes).is_file(), "{release}");
+        until("the hole to be filled", || (!cluster.dir.path().join(holes).exists()).then_some(()));
+        await_replicated(&cluster, "repaired", "part 1\npart 2\npart 3\n");
+        let replica = |node: u32| exported_values(&cluster.dir.path().join(format!("node-{node}/data/repaired-0")));
+        assert_eq!(replica(1), replica(2), "{release}");
+
+        until("the count", || (cluster.status()["unserved_records"] == 5).then_some(()));
+        assert_still_set_aside(&cluster, original.path(), "unclean", &["lost 1", "lost 2", "lost 3"], release);
+
+        // Only the topic ID in `set-aside.json` permits this deletion.
+        let lost = set_aside_dir(original.path(), "unclean");
+        let lost = cluster.dir.path().join(lost.strip_prefix(original.path()).unwrap());
+        cluster.control(&["topics", "delete", "unclean"]);
+        until("the set-aside records to be deleted", || (!lost.exists()).then_some(()));
+        assert_still_set_aside(&cluster, original.path(), "unknown", &["whole 1", "whole 2"], release);
+    });
 }
 
 /// The values of a recreated topic. They take every offset that is set aside, so equal offsets prove no duplicate.
@@ -298,6 +351,13 @@ fn assert_tiering_resumes(cluster: &Cluster) {
     let local_start = ["tool", "--dir", &dir, "kafka-get-offsets", "--topic", "history", "--time", "earliest-local"];
     until("the local segment to be deleted", || (run(&local_start).stdout == b"history:0:10\n").then_some(()));
     assert_eq!(cluster.control(&["consume", "history", "--exit"]), events(10));
+}
+
+/// Asserts that a dead letter which an earlier release has sent back is not sent again.
+fn assert_resend_is_recorded(cluster: &Cluster) {
+    let output = cluster.try_control(&["resend", "jobs-dlq"]);
+    assert!(!output.status.success() && stderr(&output).contains("--if-sent"), "{output:?}");
+    assert_eq!(cluster.control(&["consume", "jobs", "--exit"]), "print\nprint\n");
 }
 
 /// Asserts that the registry serves the texts, IDs and GUIDs that `release` served, and decodes its records.

@@ -4,26 +4,39 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 
+use self::Recorder::{Archive, Browser, Lessons, Manual};
+
 /// The releases whose commands and Rust paths are in `xtask/compat`, one per line.
 pub(super) const RECORDED: &str = "xtask/compat/releases.txt";
 
-/// The files that a release needs, with `{}` for its version, and the first release that could write each.
-const FIXTURES: [(&str, &str); 14] = [
-    ("native/tests/guides/released/{}.md", "0.1.0"),
-    ("native/tests/kept/{}.tar.gz", "0.1.0"),
-    ("web/testdata/{}-storage.json", "0.1.0"),
-    ("web/testdata/{}-file.json", "0.2.0"),
-    ("web/testdata/{}-report-passed.json", "0.4.0"),
-    ("web/testdata/{}-report-failed.json", "0.4.0"),
-    ("web/testdata/{}-links.txt", "0.5.0"),
-    ("web/testdata/{}-embedded.txt", "0.5.0"),
-    ("web/testdata/{}-plain-pages.txt", "0.5.0"),
-    ("web/testdata/{}-search.json", "0.5.0"),
-    ("lessons/tests/kill-the-leader-{}/lesson.toml", "0.1.0"),
-    ("lessons/tests/steps-{}.txt", "0.4.0"),
-    ("lessons/tests/directed-{}.tar.gz", "0.5.0"),
-    ("lessons/tests/new-{}/lesson.toml", "0.6.0"),
+/// The files that a release needs, with `{}` for its version, the first release that could write each, and what writes
+/// it. A directory is named by one of its files.
+pub(super) const FIXTURES: [(&str, &str, Recorder); 15] = [
+    ("lessons/tests/kill-the-leader-{}/lesson.toml", "0.1.0", Lessons),
+    ("lessons/tests/steps-{}.txt", "0.4.0", Lessons),
+    ("lessons/tests/directed-{}.tar.gz", "0.5.0", Lessons),
+    ("lessons/tests/new-{}/lesson.toml", "0.6.0", Lessons),
+    ("lessons/tests/exported-{}/published.json", "0.7.0", Browser("course")),
+    ("web/testdata/{}-storage.json", "0.1.0", Browser("progress")),
+    ("web/testdata/{}-file.json", "0.2.0", Browser("progress")),
+    ("web/testdata/{}-report-passed.json", "0.4.0", Browser("progress")),
+    ("web/testdata/{}-report-failed.json", "0.4.0", Browser("progress")),
+    ("web/testdata/{}-links.txt", "0.5.0", Browser("addresses")),
+    ("web/testdata/{}-embedded.txt", "0.5.0", Browser("addresses")),
+    ("web/testdata/{}-plain-pages.txt", "0.5.0", Browser("addresses")),
+    ("web/testdata/{}-search.json", "0.5.0", Browser("search")),
+    ("native/tests/kept/{}.tar.gz", "0.1.0", Archive),
+    ("native/tests/guides/released/{}.md", "0.1.0", Manual),
 ];
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Recorder {
+    Lessons,
+    /// The test of this name in `native/tests/browser/recording.rs`.
+    Browser(&'static str),
+    Archive,
+    Manual,
+}
 
 /// Fails if a release has no fixtures. Every version in the changelog is a release, except the one in development.
 pub(super) fn check(root: &Path, in_development: &str) -> Result<()> {
@@ -35,8 +48,8 @@ pub(super) fn check(root: &Path, in_development: &str) -> Result<()> {
     versions.reverse();
     let mut missing = Vec::new();
     for (index, version) in versions[..versions.len() - 1].iter().enumerate() {
-        let needed = FIXTURES.iter().filter(|(_, since)| versions[..=index].contains(since));
-        let paths = needed.map(|(path, _)| path.replace("{}", version));
+        let needed = FIXTURES.iter().filter(|(_, since, _)| versions[..=index].contains(since));
+        let paths = needed.map(|(path, ..)| path.replace("{}", version));
         missing.extend(paths.filter(|path| !root.join(path).is_file()));
         if !recorded.lines().any(|line| line == *version) {
             missing.push(format!("the names of {version}: run `cargo xtask compat --record` on that release"));
@@ -59,7 +72,7 @@ mod tests {
         };
         write("CHANGELOG.md", "## 0.2.0\n### Added\n## 0.1.0\n");
         write(RECORDED, "0.1.0\n");
-        for (path, _) in FIXTURES.iter().filter(|(_, since)| *since == "0.1.0") {
+        for (path, ..) in FIXTURES.iter().filter(|(_, since, _)| *since == "0.1.0") {
             write(&path.replace("{}", "0.1.0"), "");
         }
         check(root.path(), "0.2.0").unwrap();

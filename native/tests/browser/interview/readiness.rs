@@ -37,7 +37,7 @@ async fn answers_of_every_release_count_under_their_topics_and_a_failed_download
     let candidate = Candidate { page: Page::open(&server.url("/#challenges"), 1366, 650).await };
     let page = &candidate.page;
     let mut answers = Vec::new();
-    for name in (1..=6).map(|minor| format!("0.{minor}.0-storage")).chain(["absorbed-lessons".into()]) {
+    for name in (1..=7).map(|minor| format!("0.{minor}.0-storage")).chain(["absorbed-lessons".into()]) {
         let text = std::fs::read_to_string(format!("{}/../web/testdata/{name}.json", env!("CARGO_MANIFEST_DIR")));
         let stored: Value = serde_json::from_str(&text.expect("a fixture")).expect("JSON");
         answers.extend_from_slice(stored["answers"].as_array().expect("answers"));
@@ -49,7 +49,9 @@ async fn answers_of_every_release_count_under_their_topics_and_a_failed_download
     page.find("form", "Interview").await;
     let expected = [
         "Topics and partitions: Weak. Self-assessed: 0/3",
-        "Replication: Weak. Marked: 0/4",
+        "Replication: Weak. Marked: 0/5",
+        "Consumer groups: Weak: too few marked. Marked: 1/1",
+        "Offsets and delivery: Weak. Marked: 0/1, Self-assessed: 0/1",
         "KRaft controllers: Weak. Marked: 0/1",
         "Security: Weak. Self-assessed: 0/1",
     ];
