@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -40,6 +41,11 @@ final class Broker {
     /** The key and the {@code id} header of an input record. */
     static String id(int partition, long offset) {
         return "offset " + offset + " of partition " + partition;
+    }
+
+    /** Whether the input record with this ID is the last of its partition. */
+    static boolean isLast(String id) {
+        return IntStream.range(0, PARTITIONS).anyMatch(partition -> id.equals(id(partition, RECORDS_PER_PARTITION - 1)));
     }
 
     /** Returns a topic whose records all have this value, and creates it on first use. */

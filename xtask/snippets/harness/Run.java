@@ -134,7 +134,9 @@ final class Run {
             problems.add(id + " was committed unprocessed");
         }
         synchronized (this) {
-            if (attempts.incrementAndGet() == FAILING_RECORD && fault.failsProcess()) failingRecord = id;
+            // Workers arrive here in any order, and no commit of a later offset could pass a partition's last record.
+            boolean isDue = attempts.incrementAndGet() >= FAILING_RECORD && !Broker.isLast(id);
+            if (isDue && fault.failsProcess() && failingRecord == null) failingRecord = id;
             if (id.equals(failingRecord)) throw new ProcessingException();
         }
         processed.add(id);
