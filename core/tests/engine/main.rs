@@ -18,6 +18,7 @@ mod lag_status;
 mod limits;
 mod many;
 mod sasl;
+mod scenario_order;
 mod survival;
 mod tool_failover;
 mod tools;

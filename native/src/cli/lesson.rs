@@ -25,7 +25,10 @@ use lab_lessons::{
     exercise::{self, Exercise},
     merged,
 };
-use lab_sim::goal::{Words, vocabulary};
+use lab_sim::{
+    goal::{Words, vocabulary},
+    sim::Scenario,
+};
 use serde::Serialize;
 
 use crate::{
@@ -455,6 +458,9 @@ fn run_check(args: &CheckArgs) -> Outcome {
     check_each(rules, &chosen, check::Effort { seeds: args.seeds, moments: args.moments }, |folder, mut report| {
         let directory = directory_of(&directories, folder.name);
         if let Ok(lesson) = Lesson::read(folder) {
+            for warning in Scenario::parse(&lesson.scenario).iter().flat_map(Scenario::setting_warnings) {
+                eprintln!("warning: the scenario of {}: {warning}", lesson.name);
+            }
             report.troubles.extend(directory.into_iter().flat_map(|directory| images::mistakes(directory, &lesson)));
             report.troubles.extend(read_exercise(directory, &lesson).err().unwrap_or_default());
             if is_built_in {

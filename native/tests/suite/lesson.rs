@@ -226,6 +226,16 @@ fn a_new_lesson_accepts_names_and_minutes_and_explains_its_mistakes() {
 }
 
 #[test]
+fn a_setting_without_effect_is_a_warning() {
+    let home = with_new_lesson("mine");
+    edit(&home.path().join("mine/lesson.toml"), "producer P1", "acks=1\nproducer P1");
+
+    let output = check_from(home.path(), "mine");
+    let warning = "warning: the scenario of mine: acks=1 has no effect";
+    assert!(output.status.success() && String::from_utf8_lossy(&output.stderr).contains(warning), "{output:?}");
+}
+
+#[test]
 fn a_mistake_is_reported_at_its_own_line() {
     for (file, from, to, expected) in [
         ("en.md", "## takeaway", "## step.send: Again\n## takeaway", "en.md:14: the section step.send is repeated"),

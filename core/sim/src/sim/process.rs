@@ -106,6 +106,7 @@ pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Ro
             config.voters.clear();
         }
     }
+    scenario::name_listener(&mut config);
     scenario::widen_group_bounds(&mut config);
     scenario.security.configure(&mut config, role == Role::Broker);
     config

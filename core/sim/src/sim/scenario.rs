@@ -32,9 +32,11 @@ mod lines;
 mod mirror;
 mod options;
 mod parts;
+mod reach;
 mod remote_storage;
 mod security;
 mod text;
+mod topic_defaults;
 mod topologies;
 mod totals;
 
@@ -50,7 +52,7 @@ use lab_common::{
 };
 use lab_protocol::config::{
     NodeConfig, Voter,
-    fields::{FIELDS, Field, default_of_field},
+    fields::{FIELDS, default_of_field},
 };
 use lab_runtime::{
     command::{Command, OffsetReset},
@@ -75,6 +77,7 @@ pub(super) use self::{
     mirror::is_backup_broker,
     security::{INTERNAL_LISTENER, NODE_PRINCIPAL, entity_path},
     text::normalize,
+    topic_defaults::name_listener,
 };
 use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
 
@@ -361,11 +364,12 @@ impl Scenario {
     /// Returns the broker and controller settings that this scenario changes from Kafka's defaults, each with its value
     /// and the default.
     pub fn presets(&self) -> Vec<Preset> {
-        let preset = |field: &Field| {
-            let value = self.node_config.static_value(field.name)?;
-            Some(Preset { key: field.name.into(), value, kafka_default: default_of_field(field.name) })
+        let preset = |name: &str| {
+            let value = self.node_config.static_value(name)?;
+            Some(Preset { key: name.into(), value, kafka_default: default_of_field(name) })
         };
-        FIELDS.iter().filter_map(preset).collect()
+        let names = FIELDS.iter().map(|field| field.name).chain(topic_defaults::in_properties(&self.node_config));
+        names.filter_map(preset).collect()
     }
 
     /// Returns a node's rack, or `None` if it has none. A broker's rack is its `broker.rack` setting. Controllers have

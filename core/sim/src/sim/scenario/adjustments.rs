@@ -5,16 +5,29 @@
 
 use lab_protocol::config::fields::field;
 
-use super::{Scenario, ScenarioError, parts::Part, text};
+use super::{Scenario, ScenarioError, parts::Part, reach::Reach, text};
 
 impl Scenario {
-    /// Builds a scenario from the statements in `text`, and describes each number that was adjusted.
+    /// Builds a scenario from the statements in `text`, and describes each number that was adjusted and each setting
+    /// that does not reach everything that it seems to describe.
     pub(super) fn read_with_adjustments(text: &str) -> Result<(Self, Vec<ScenarioError>), ScenarioError> {
         let mut found = Vec::new();
+        let mut reach = Reach::default();
         let scenario = Self::read_statements(text, &mut |scenario, statement| {
             found.extend(scenario.adjustments(&statement.text).into_iter().map(|why| statement.error(why)));
+            reach.observe(scenario, statement);
         })?;
+
+        found.extend(reach.finish(&scenario));
+        found.sort_by_key(|warning| warning.line);
         Ok((scenario, found))
+    }
+
+    /// Returns a warning for each setting that does not take effect as it is written.
+    #[doc(hidden)]
+    pub fn setting_warnings(&self) -> Vec<String> {
+        let found = Self::read_with_adjustments(&self.name).into_iter().flat_map(|(_, found)| found);
+        found.map(|warning| warning.why).collect()
     }
 
     /// Describes the adjusted numbers of `statement`, which was the last to be applied.
@@ -40,14 +53,17 @@ impl Scenario {
             _ => None,
         };
         let of_clients = |key| self.clients.iter().filter_map(|client| client.get(key).parse().ok()).min();
+        let topic = self.topics.first();
         match (subject, key) {
             ([kind, _], "every") if kind == "traffic" => Some(self.traffic.last()?.every_ms),
             ([kind, _], "keys") if kind == "traffic" => Some(self.traffic.last()?.keys.len() as u64),
             ([kind, name], _) => of_client(self.part(name).filter(|part| self.kind_of(*part) == kind)?, key),
             (_, "brokers") => Some(self.brokers.len() as u64),
             (_, "controllers") => Some(self.controllers.len() as u64),
-            (_, "partitions") => Some(self.topics.first()?.partitions as u64),
-            (_, "rf") => Some(self.topics.first()?.replication_factor as u64),
+            (_, "partitions") => Some(topic.map_or(self.node_config.num_partitions, |it| it.partitions) as u64),
+            (_, "rf") => {
+                Some(topic.map_or(self.node_config.default_replication_factor, |it| it.replication_factor) as u64)
+            }
             (_, "linger") => of_clients("linger.ms"),
             _ => match self.part_and_key(key) {
                 Some((part, key)) => of_client(part, key),

@@ -198,6 +198,7 @@ impl Scenario {
             table::key(Scope::Topic, choice.key).is_none() && !client_settings().any(|known| known == choice.key)
         };
         choices.extend(of_node(&self.node_config, &otherwise.node_config).filter(of_nodes));
+        choices.extend(self.topic_default_choices());
         choices.extend(self.kraft_version.map(|level| Choice::always("kraft.version", level)));
         choices.extend(self.has_safeguards.then(|| Choice::always("safeguards", "on")));
         choices.extend(self.has_disk_workers.then(|| Choice::always("disk-workers", "on")));
@@ -211,7 +212,7 @@ impl Scenario {
         of_node(&config, &self.node_config).chain(self.identity_choices(id)).collect()
     }
 
-    fn of_topic(&self, topic: &TopicSpec) -> Vec<Choice> {
+    pub(super) fn of_topic(&self, topic: &TopicSpec) -> Vec<Choice> {
         let copies = Choice::always("rf", topic.replication_factor);
         let own = topic.configs.iter().filter_map(|(key, _)| table::key(Scope::Topic, key));
         let own = own.map(|key| key.name).filter(|name| !TOPIC_ACTED_ON.contains(name));
@@ -231,7 +232,9 @@ impl Scenario {
     fn default_of_topic(&self, key: &str) -> String {
         let Some(key) = table::key(Scope::Topic, key) else { return String::new() };
         let of_brokers = key.synonyms.first().and_then(|synonym| field(synonym.name));
-        of_brokers.map_or_else(|| key.default.unwrap_or_default().into(), |field| field.get(&self.node_config))
+        let property = || self.node_config.properties.get(key.synonyms.first()?.name).cloned();
+        let value = of_brokers.map(|field| field.get(&self.node_config)).or_else(property);
+        value.unwrap_or_else(|| key.default.unwrap_or_default().into())
     }
 
     fn of_client(&self, client: &ClientConfig) -> Vec<Choice> {

@@ -145,8 +145,9 @@ impl Scenario {
             ("partitions" | "rf", _) => {
                 // This applies to all topics, so clamp it to the maximum instead of rejecting it.
                 let most = if key == "rf" { self.brokers.len() as u64 } else { MAX_TOPIC_PARTITIONS };
-                let value = number(key)?.min(most).to_string();
-                return (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, &value));
+                let least = u64::from(self.topics.is_empty());
+                let value = number(key)?.clamp(least, most).to_string();
+                return self.set_of_topics(key, &value);
             }
             ("min", _) => {
                 let min = number("replicas")?.to_string();
@@ -167,7 +168,7 @@ impl Scenario {
     /// to every topic, a client config to every client that supports it, and a broker config to all nodes.
     fn set_of_all(&mut self, key: &str, value: &str) -> Result<(), String> {
         if table::key(Scope::Topic, key).is_some() {
-            return (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, value));
+            return self.set_of_topics(key, value);
         }
         if client_settings().any(|known| known == key) {
             let mut having = self.clients.iter_mut().filter(|client| client.settings().contains(&key));
@@ -177,8 +178,7 @@ impl Scenario {
             return Err(format!("{key} is a group config; write group NAME {key}={value}"));
         }
         let (value, field) = node_setting(key, value)?;
-        let has_own = |id: &NodeId| self.of_one_broker.iter().any(|(broker, own, _)| broker == id && own == field.name);
-        if self.brokers.iter().all(has_own) {
+        if self.has_own_on_each_broker(field.name) {
             return Err(format!(
                 "each broker has its own {key}, which takes precedence; write {}.{key}={value}",
                 self.brokers[0]
@@ -186,6 +186,21 @@ impl Scenario {
         }
         field.set(&mut self.node_config, &value);
         Ok(())
+    }
+
+    /// Sets `key` on every topic, or as the brokers' default if there is no topic yet.
+    fn set_of_topics(&mut self, key: &str, value: &str) -> Result<(), String> {
+        if self.topics.is_empty() {
+            // Released links with an unusable default must still open, so `reach.rs` reports it as a warning.
+            let _ = self.set_topic_default(key, value);
+        }
+        (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, value))
+    }
+
+    /// Whether every broker overrides the broker config `name`.
+    pub(super) fn has_own_on_each_broker(&self, name: &str) -> bool {
+        let has_own = |id: &NodeId| self.of_one_broker.iter().any(|(broker, own, _)| broker == id && own == name);
+        self.brokers.iter().all(has_own)
     }
 
     fn set_brokers(&mut self, count: i32) {

@@ -29,8 +29,8 @@ impl Scenario {
         check_load(heaviest.into_values().chain(traffic)).map_err(|why| format!("the scenario {why}"))
     }
 
-    /// Returns a warning for each number that was adjusted to its limit, and for each topic that receives traffic or
-    /// load but is never created. The latter is not an error, because the user may create it while the cluster runs.
+    /// Returns a warning for each setting that does not take effect as it is written, and for each topic that receives
+    /// traffic or load but is never created. The latter is not an error, because the user may create it later.
     pub fn warnings(&self) -> Vec<String> {
         let actions = self.accidents.iter().flat_map(|accident| &accident.one_of).flatten();
         let created =
@@ -50,7 +50,6 @@ impl Scenario {
             };
             format!("records are sent to topic {topic:?}, which the scenario does not declare; {advice}")
         };
-        let adjustments = Self::read_with_adjustments(&self.name).into_iter().flat_map(|(_, found)| found);
-        adjustments.map(|adjustment| adjustment.why).chain(used.difference(&declared).map(warning)).collect()
+        self.setting_warnings().into_iter().chain(used.difference(&declared).map(warning)).collect()
     }
 }

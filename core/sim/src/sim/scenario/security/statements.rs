@@ -67,10 +67,12 @@ impl Scenario {
 
     /// Whether `key=VALUE` is a statement for [`Self::set_security_option`].
     pub(in crate::sim) fn is_security_option(key: &str) -> bool {
-        NODE_KEYS.contains(&key)
-            || SECURITY_SETTINGS.contains(&key)
-            || is_secret_setting(key)
-            || ["authorizer", "listener", "user"].contains(&key)
+        NODE_KEYS.contains(&key) || key == "authorizer" || Self::is_client_security_option(key)
+    }
+
+    /// Whether `key` is a security setting that every kind of client has.
+    pub(in crate::sim) fn is_client_security_option(key: &str) -> bool {
+        SECURITY_SETTINGS.contains(&key) || is_secret_setting(key) || ["listener", "user"].contains(&key)
     }
 
     /// Applies a security setting to all nodes, or to all clients.
