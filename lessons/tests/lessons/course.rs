@@ -1,7 +1,8 @@
 //! The learning paths with their times and chapters, and the names of merged lessons.
 
+use lab_core::sim::Scenario;
 use lab_lessons::{
-    Entry, Lesson,
+    Entry, FOLDERS, Lesson,
     course::{self, CORE, INTERVIEW, LearningPath},
     course_entries, coverage, entry, interview, lesson, merged,
 };
@@ -129,4 +130,15 @@ fn a_follow_up_on_the_cluster_is_about_the_open_question_and_is_not_repeated() {
         offered.push(item.quiz);
     }
     assert!(!offered.is_empty() && offered.len() < acks.quizzes.len(), "{offered:?}");
+}
+
+#[test]
+fn every_setting_of_a_lesson_takes_effect() {
+    for lesson in FOLDERS.iter().map(|folder| Lesson::read(folder).unwrap()) {
+        let changes = lesson.quizzes.iter().filter_map(|quiz| quiz.follow.as_ref()).chain(&lesson.turn);
+        let changed = changes.map(|change| format!("{},{change}", lesson.scenario));
+        for text in changed.chain([lesson.scenario.clone()]) {
+            assert_eq!(Scenario::parse(&text).unwrap().setting_warnings(), [""; 0], "{}: {text}", lesson.name);
+        }
+    }
 }

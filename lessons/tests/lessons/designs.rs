@@ -89,8 +89,18 @@ fn every_combination_of_options_is_a_valid_scenario() {
             designs = (0..choice.options.len()).flat_map(extended).collect();
         }
         for design in designs {
-            let error = Scenario::parse(&exercise.scenario(&design).unwrap()).err();
-            assert_eq!(error, None, "{name}, design {design:?}");
+            let warnings = Scenario::parse(&exercise.scenario(&design).unwrap()).map(|it| it.setting_warnings());
+            assert_eq!(warnings, Ok(Vec::new()), "{name}, design {design:?}");
+        }
+    }
+}
+
+#[test]
+fn every_topic_of_a_reference_design_needs_two_in_sync_replicas() {
+    for (name, exercise) in exercises() {
+        let scenario = Scenario::parse(&exercise.scenario(&exercise.reference()).unwrap()).unwrap();
+        for topic in scenario.lines().iter().filter(|line| line.kind == "topic") {
+            assert_eq!(topic.get("min.insync.replicas"), "2", "{name}, topic {}", topic.name);
         }
     }
 }
