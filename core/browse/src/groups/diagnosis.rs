@@ -28,7 +28,7 @@ pub(super) fn diagnose(history: &History) -> Vec<Finding> {
         let mut unexplained = Vec::new();
         for case in cases {
             match rule(&case) {
-                Some(finding) => found.push((suspects::distance(case.track.evidence.as_ref()), finding)),
+                Some(finding) => found.push((suspects::distance(case.evidence.as_ref()), finding)),
                 None => unexplained.push(case),
             }
         }
@@ -58,12 +58,18 @@ struct Case<'a> {
     partition: &'a Partition,
     track: &'a Track,
     log: Log,
+    /// The evidence from which a record may be named.
+    evidence: Option<Evidence>,
 }
 
 impl<'a> Case<'a> {
     fn of(history: &'a History, partition: &'a Partition) -> Option<Self> {
         let (summary, track, log) = (&history.group.summary, history.track(partition)?, partition.log?);
-        Some(Self { history, group: &summary.name, kind: summary.kind, partition, track, log })
+        // A record further away matters only to a consumer that keeps returning to it. After a clean stop, it would
+        // only invite the user to skip good records.
+        let may_have_quit = partition.status == Some(Status::Stopped) && !history.has_rejoined(track);
+        let evidence = track.evidence.clone().map(|it| if may_have_quit { it.about_next_record() } else { it });
+        Some(Self { history, group: &summary.name, kind: summary.kind, partition, track, log, evidence })
     }
 
     fn finding(&self, title: String, observation: String, advice: impl Into<String>, lesson: &str) -> Finding {
@@ -79,14 +85,14 @@ impl<'a> Case<'a> {
 
     /// Adds the record that may block the group to `finding`.
     fn with_suspect(&self, finding: Finding) -> Finding {
-        match &self.track.evidence {
+        match &self.evidence {
             Some(evidence) => suspects::add(finding, evidence),
             None => finding,
         }
     }
 
     fn has_suspect(&self) -> bool {
-        self.track.evidence.as_ref().is_some_and(Evidence::has_suspect)
+        self.evidence.as_ref().is_some_and(Evidence::has_suspect)
     }
 
     /// Returns a sentence about the consumer's commit interval, if that is unknown and may explain a standstill.

@@ -50,6 +50,12 @@ impl Evidence {
         Self { from, until, next: waiting.first().map(|record| record.offset), suspect, before_suspect, previous }
     }
 
+    /// Keeps a suspect only if it is the next record, and the record before it does not stand out too.
+    pub(super) fn about_next_record(self) -> Self {
+        let is_next = self.before_suspect == 0 && self.previous.is_none();
+        if is_next { self } else { Self { suspect: None, before_suspect: 0, previous: None, ..self } }
+    }
+
     pub(super) fn has_suspect(&self) -> bool {
         self.suspect.is_some() || self.previous.is_some()
     }

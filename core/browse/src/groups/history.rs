@@ -255,6 +255,11 @@ impl History {
         Some(count(&self.joins).min(count(&self.departures))).filter(|count| *count >= 2 && is_recent)
     }
 
+    /// Whether a member was seen to join since the offset last changed.
+    pub(super) fn has_rejoined(&self, track: &Track) -> bool {
+        self.joins.back().is_some_and(|at_ms| *at_ms > track.unchanged_since_ms)
+    }
+
     /// Returns the partitions whose records should be read for [`Self::add_evidence`], each with the group's position.
     pub fn missing_evidence(&self) -> impl Iterator<Item = (&Partition, i64)> {
         let has_position = self.group.summary.kind != Kind::Share && self.group.problem.is_none();

@@ -4,7 +4,8 @@
 //! fails. The server therefore compares up to 500 waiting records and the 20 before them. It names a record whose value
 //! differs from nine in ten of the others: in its format, by being a tombstone, or in the presence or type of a
 //! top-level JSON field. Fields are compared in values of up to 512 bytes. That record is a possible cause, and the
-//! consumer's log is the proof.
+//! consumer's log is the proof. If a partition has no owner and no member was seen to rejoin, nothing suggests a crash,
+//! so only the next record can be named.
 //!
 //! A consumer that never commits has an unknown position, so a skip is offered only in a crash loop. One that has
 //! committed the last record and is stuck on it has no lag, and appears to keep up. A member of a classic group that

@@ -231,8 +231,29 @@ fn a_skip_is_one_click_only_if_it_passes_one_record_however_the_consumer_commits
         for unknown in ["not the record on which a consumer is working", "No commit was seen yet"] {
             assert!(finding.advice.contains(unknown), "{style}: {}", finding.advice);
         }
-        let stopped = first(&examined(watch(15, |_| emptied(group(committed, 40))), &values));
+        let once_more = |second| if second == 3 { group(committed, 40) } else { emptied(group(committed, 40)) };
+        let stopped = first(&examined(watch(15, once_more), &values));
         assert_eq!((stopped.record, stopped.can_skip, stopped.others), (Some(12), can_skip, finding.others), "{style}");
+    }
+}
+
+#[test]
+fn only_the_next_record_is_named_for_a_group_that_never_rejoined() {
+    for (committed, record) in [(1, None), (11, None), (12, Some(12)), (13, None)] {
+        let always_empty = watch(30, |_| emptied(group(committed, 40)));
+        // The consumer joins, commits and leaves while it is watched.
+        let ran_once = watch(30, |second| match second {
+            0 => emptied(group(committed - 1, 40)),
+            1 => group(committed - 1, 40),
+            2 => group(committed, 40),
+            _ => emptied(group(committed, 40)),
+        });
+        for history in [always_empty, ran_once] {
+            let finding = first(&examined(history, &orders(12, 25)));
+            assert_eq!(finding.title, "g has no members");
+            assert_eq!((finding.record, finding.can_skip, finding.others), (record, record.is_some(), None));
+            assert_eq!(finding.advice.contains("cause"), record.is_some(), "{committed}: {}", finding.advice);
+        }
     }
 }
 
