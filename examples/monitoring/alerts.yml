@@ -28,12 +28,13 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "Broker {{ $labels.node }} leads {{ $value }} partitions with a replica outside the ISR." }
       # The lag is computed here, so that the rule also works when each node is a target of its own. A burst does not
-      # fire it, because the committed offset keeps advancing.
+      # fire it, because the committed offset keeps advancing. The groups in which `resend` records its runs have no
+      # consumer, so they are left out.
       - alert: KafkaConsumerNotProgressing
         expr: >-
           max by (topic, partition) (kafka_topic_partition_current_offset)
           > on (topic, partition) group_right ()
-          max by (consumergroup, topic, partition) (kafka_consumergroup_current_offset)
+          max by (consumergroup, topic, partition) (kafka_consumergroup_current_offset{consumergroup!~"kafka-lab-resend:.*"})
           and max by (consumergroup, topic, partition) (changes(kafka_consumergroup_current_offset[5m])) == 0
         for: 5m
         labels: { severity: warning }

@@ -59,6 +59,8 @@ pub fn monitoring(args: &[String]) -> Result<()> {
     )?;
     setup.lab("produce orders")?;
     setup.lab("consume orders --group billing --exit")?;
+    // The group in which `resend` records this run lags after the next record, and must not keep an alert firing.
+    setup.lab("resend orders --to fragile")?;
     setup.check_dashboard()?;
     setup.check_alerts()
 }
