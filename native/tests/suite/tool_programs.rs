@@ -471,6 +471,22 @@ fn help_lists_the_tools_and_their_options() {
 }
 
 #[test]
+fn help_describes_every_option() {
+    let help = |tool| String::from_utf8(run(&[tool, "--help"]).stdout).unwrap();
+    for (tool, _) in lab_core::tool::catalog().filter(|(tool, _)| *tool != "kafka-storage") {
+        let text = help(tool);
+        let options = text.lines().zip(text.lines().skip(1)).filter(|(line, _)| line.starts_with("--"));
+        for (option, next) in options.filter(|(line, _)| *line != "------") {
+            assert!(next.starts_with("    ") && next.ends_with('.'), "{tool} {option}: {next:?}");
+        }
+    }
+
+    // The same option means different things in different tools.
+    assert!(help("kafka-console-producer").contains("--timeout <value>\n    Sets linger.ms"));
+    assert!(help("kafka-consumer-groups").contains("--timeout <value>\n    The time limit"));
+}
+
+#[test]
 fn a_flag_in_place_of_a_subcommand_names_the_tool() {
     let error = |args: &[&str]| String::from_utf8(run(args).stderr).unwrap();
     for (args, tool) in [
