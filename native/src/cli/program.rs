@@ -3,6 +3,8 @@
 //! Reads and writes block on other threads, so heartbeats continue while a pipe is full. At most one read and one write
 //! are in progress, and the tool waits for them, which provides back-pressure.
 
+mod first_response;
+
 use std::{
     future::pending,
     io::{self, ErrorKind},
@@ -23,6 +25,7 @@ use tokio::{
     time::{Instant, interval},
 };
 
+use self::first_response::FirstResponse;
 use crate::{
     base::{
         clock::Clock,
@@ -115,6 +118,7 @@ struct Program {
     progress: (u64, Instant),
     /// The last cause of retries that was printed.
     reported_cause: Option<String>,
+    first_response: FirstResponse,
 }
 
 /// Runs `tool` until it exits.
@@ -124,6 +128,7 @@ pub(super) async fn run(tool: Running<Tool>, limits: Limits) -> Outcome<Exit> {
     let mut reader_left = pin!(stdio::closed());
     let mut ticks = interval(TICK);
     let mut program = Program {
+        first_response: FirstResponse::watch(&tool),
         tool,
         reading: None,
         writing: None,
@@ -160,6 +165,7 @@ impl Program {
     /// Starts a write of the tool's pending output, and a read of standard input if the tool wants input. At most one
     /// write and one read run at a time. Returns `false` once the tool has exited and all its output is written.
     fn start_io(&mut self) -> bool {
+        self.check_ending();
         while self.writing.is_none() {
             let note = (!self.notes.is_empty()).then(|| (Stream::Stderr, std::mem::take(&mut self.notes).into_bytes()));
             let Some((stream, bytes)) = note.or_else(|| self.tool.with(|tool, _| tool.take_output())) else { break };
@@ -175,6 +181,18 @@ impl Program {
             self.reading = Some(spawn_blocking(stdio::read));
         }
         runs || self.writing.is_some()
+    }
+
+    /// Fails a tool that has ended without reaching a broker. Its own timeout does not name that cause.
+    fn check_ending(&mut self) {
+        let has_ended = !self.tool.read(|tool, _, _| tool.runs()) && self.signal.is_none();
+        if has_ended
+            && !self.failed
+            && self.first_response.is_overdue()
+            && let Some(cause) = self.first_response.missing(&self.tool)
+        {
+            self.fail(&printable(&cause));
+        }
     }
 
     fn written(&mut self, result: io::Result<()>) {
@@ -277,6 +295,10 @@ impl Program {
 
     fn check_retries(&mut self) {
         let (cause, progress) = self.tool.read(|tool, _, _| (tool.retry_cause(), tool.progress()));
+        let cause = match (self.first_response.missing(&self.tool), cause) {
+            (Some(missing), Some(cause)) => Some(format!("{cause}; {missing}")),
+            (missing, cause) => missing.or(cause),
+        };
         let is_writing = self.writing.is_some() && self.last_write.0 == Stream::Stdout;
         let Some(cause) = cause.filter(|_| progress == self.progress.0 && !is_writing) else {
             (self.progress, self.reported_cause) = ((progress, Instant::now()), None);

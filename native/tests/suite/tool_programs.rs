@@ -1,6 +1,7 @@
 //! `kafka-lab tool` as a Unix program: streams, signals, exit statuses, files, and the choice of cluster.
 
 mod groups;
+mod other_servers;
 mod tutorials;
 
 use std::{
