@@ -92,6 +92,24 @@ fn the_quick_start_of_kafka_works() {
 }
 
 #[test]
+fn tuning_keys_share_one_note_and_other_ignored_keys_are_warnings() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = quick_start(dir.path(), free_ports());
+    // The directory is not formatted, so the node exits once it has read its settings.
+    let log = || exits(lab(&["node", "--config", &file]).env("KAFKA_LAB_LOG", "info"), 1);
+    let usual = log();
+    let notes = Vec::from_iter(usual.lines().filter(|line| line.contains("no effect")));
+    assert!(matches!(notes[..], [note] if note.contains("INFO")), "{usual}");
+    assert!(["num.io.threads", "socket.send.buffer.bytes"].iter().all(|key| notes[0].contains(key)), "{usual}");
+
+    let more = "log.cleaner.io.max.bytes.per.second=1000000\nqueued.max.request.bytes=200000000\n";
+    std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + more).unwrap();
+    let unusual = log();
+    let warnings = unusual.lines().filter(|line| line.contains("WARN") && line.contains("no effect"));
+    assert_eq!(warnings.count(), 2, "{unusual}");
+}
+
+#[test]
 fn a_broker_that_cannot_register_exits_and_logs_the_cause() {
     let (dir, port) = (tempfile::tempdir().unwrap(), free_ports());
     let file = dir.path().join("server.properties").display().to_string();

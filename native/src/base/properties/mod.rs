@@ -12,6 +12,7 @@ mod secret_files;
 mod security;
 #[cfg(test)]
 mod tests;
+mod tuning;
 
 use std::{collections::BTreeMap, fmt, path::PathBuf};
 
@@ -56,7 +57,7 @@ pub struct ServerConfig {
     pub controller_endpoint: Option<Endpoint>,
     /// The directory of the metadata log: `metadata.log.dir`, or else the first of `log.dirs`.
     pub data_dir: PathBuf,
-    /// Warnings about settings that are unknown or have no effect.
+    /// Warnings about settings that are unknown or have no effect, other than those that only tune Kafka's broker.
     pub warnings: Vec<String>,
 }
 
@@ -142,7 +143,7 @@ pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     let pairs = [(key.to_owned(), value.to_owned())];
     let mut reader = Reader { pairs: &pairs, node: NodeConfig::default(), warnings: Vec::new() };
     reader.apply()?;
-    Ok(reader.warnings.pop())
+    Ok(reader.warnings.pop().or_else(|| tuning::is_tuning_key(key).then(|| without_effect(key))))
 }
 
 /// The millisecond settings that have alternative keys in coarser units, such as `log.retention.hours` for
@@ -165,6 +166,10 @@ fn unknown(key: &str) -> String {
         Some((_, nearest)) => format!("unknown key {key} has no effect: did you mean {nearest}?"),
         None => format!("unknown key {key} has no effect"),
     }
+}
+
+fn without_effect(key: &str) -> String {
+    format!("{key} is a Kafka setting that the lab does not act on yet, so it has no effect")
 }
 
 /// Rejects an assignor other than Kafka's own two, by name or by class, because the lab cannot load a Java class.
@@ -227,11 +232,12 @@ impl Reader<'_> {
             }
             let read = known.parse(value).map_err(|_| bad(key, value, known.allowed()))?;
             check_assignors(key, value)?;
+            let is_ignored =
+                !known.is_acted_on() || (known.name != key && !fields::is_acted_on_per_listener(known.name));
             if let Some(field) = fields::field(key) {
                 field.set(&mut self.node, &read);
-            } else if !known.is_acted_on() || (known.name != key && !fields::is_acted_on_per_listener(known.name)) {
-                self.warnings
-                    .push(format!("{key} is a Kafka setting that the lab does not act on yet, so it has no effect"));
+            } else if is_ignored && !tuning::is_tuning_key(key) {
+                self.warnings.push(without_effect(key));
             }
         }
         // The coarser keys count only where the finer ones are not set (Kafka: `AbstractKafkaConfig.logRetentionTimeMillis`).

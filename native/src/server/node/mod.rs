@@ -115,6 +115,9 @@ pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, optio
     for warning in &config.warnings {
         warn!("{warning}");
     }
+    if let Some(note) = config.tuning_note() {
+        info!("{note}");
+    }
     // A directory that fails the checks must stay unchanged, so create a missing lock file only after they pass.
     let lock = DirLock::take_existing(&config.data_dir)?;
     preflight::check(&config, config_file)?;
