@@ -183,15 +183,17 @@ impl Program {
         runs || self.writing.is_some()
     }
 
-    /// Fails a tool that has ended without reaching a broker. Its own timeout does not name that cause.
+    /// Warns if the tool has ended without reaching a broker, because its own timeout does not name that cause. The exit
+    /// status stays the tool's, which is Kafka's.
     fn check_ending(&mut self) {
         let has_ended = !self.tool.read(|tool, _, _| tool.runs()) && self.signal.is_none();
         if has_ended
             && !self.failed
+            && self.reported_cause.is_none()
             && self.first_response.is_overdue()
             && let Some(cause) = self.first_response.missing(&self.tool)
         {
-            self.fail(&printable(&cause));
+            self.notes += &format!("kafka-lab: {}\n", printable(self.reported_cause.insert(cause)));
         }
     }
 

@@ -70,6 +70,6 @@ fn a_tool_that_times_out_first_names_the_server() {
     let address = server(http);
     let consumer = ["kafka-console-consumer", "--topic", "t", "--timeout-ms", "1000", "--bootstrap-server", &address];
     let output = lab(&consumer).output().unwrap();
-    assert_eq!(output.status.code(), Some(1));
+    assert_eq!(output.status.code(), Some(0), "a console consumer that times out succeeds, as in Kafka");
     assert!(stderr(&output).contains(&format!("{address} is not a Kafka broker")), "{}", stderr(&output));
 }
