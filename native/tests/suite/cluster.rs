@@ -4,6 +4,7 @@
 mod codecs;
 mod processes;
 mod tiered;
+mod unreadable;
 
 use std::{
     io::{Read, Write},

@@ -3,6 +3,7 @@
 use std::{
     fs::File,
     io::{self, ErrorKind},
+    path::PathBuf,
     sync::Arc,
 };
 
@@ -27,6 +28,11 @@ impl FileDisk {
     /// Keeps `file` readable until the result is dropped, even if it is closed.
     pub(crate) fn lease(&self, file: FileId) -> Lease {
         if self.file(file).is_ok() { self.leases.borrow_mut().grant(file) } else { Lease::default() }
+    }
+
+    /// Returns the path of `file` in the file system, or `None` if it is closed.
+    pub(crate) fn location(&self, file: FileId) -> Option<PathBuf> {
+        Some(self.locate(&self.file(file).ok()?.path))
     }
 
     /// Gives the descriptor of `id`, which is about to be closed, to its lease, if that is held.

@@ -198,7 +198,7 @@ impl Conn {
     /// Writes as much queued output to the socket as possible without blocking. The result says whether the queue is
     /// now empty, or why writing stopped.
     ///
-    /// Fails on a socket error, or if a file that is being sent has been truncated.
+    /// Fails on a socket error, or if a file that is being sent has been truncated or cannot be read.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();

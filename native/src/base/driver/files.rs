@@ -1,11 +1,17 @@
 //! The disk operations that a driver needs beyond reads and appends: handles for zero-copy sends, and syncs.
 
-use std::{fs::File, sync::Arc};
+use std::{
+    fs::File,
+    io::{self, ErrorKind},
+    path::PathBuf,
+    sync::Arc,
+};
 
 use bytes::{Bytes, BytesMut};
 use lab_runtime::machine::Part;
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget};
 
+use super::throttle;
 use crate::base::disk::Lease;
 
 /// A `Disk` with the extra operations that the driver needs: zero-copy sends from its files, and fsyncs that run on
@@ -23,6 +29,11 @@ pub trait Files: Disk {
     /// Keeps `file` available to [`Self::pin`] until the result is dropped, if the disk can do that.
     fn lease(&self, _file: FileId) -> Lease {
         Lease::default()
+    }
+
+    /// Returns the path of `file` for a message, or `None` if the file is closed.
+    fn location(&self, _file: FileId) -> Option<PathBuf> {
+        None
     }
 
     /// Reads the byte range `slice` of a file into memory. Fails if the file was truncated since the slice was created.
@@ -52,6 +63,22 @@ pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
         }
     }
     all.freeze()
+}
+
+/// Logs that reading `slice` failed with `error`, and returns the error. The caller often closes a connection, which by
+/// itself looks like a client that left.
+pub(super) fn report(files: &impl Files, slice: &FileSlice, error: io::Error) -> io::Error {
+    let cause = match error.kind() {
+        // The node has truncated the file itself, for example as a follower.
+        ErrorKind::UnexpectedEof if !files.has_slice(slice) => return error,
+        ErrorKind::UnexpectedEof => "it is shorter than this node wrote it. Restart the node to recover the log".into(),
+        _ => format!("{error}. Check the disk"),
+    };
+
+    let file = files.location(slice.file).map_or_else(|| "a log file".into(), |path| path.display().to_string());
+    let line = format!("cannot read {file} for a request: {cause}");
+    throttle::warn(throttle::Category::Storage, &line, &line);
+    error
 }
 
 /// A placeholder disk for clients, which have no files.
@@ -126,6 +153,10 @@ impl Files for crate::base::disk::FileDisk {
 
     fn lease(&self, file: FileId) -> Lease {
         Self::lease(self, file)
+    }
+
+    fn location(&self, file: FileId) -> Option<PathBuf> {
+        Self::location(self, file)
     }
 
     fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {

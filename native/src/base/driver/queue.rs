@@ -17,7 +17,7 @@ use lab_storage::disk::FileSlice;
 use tokio::{io::Interest, net::TcpStream, time::Instant};
 
 use super::{
-    files::Files,
+    files::{Files, report},
     tls::{self, Session},
 };
 use crate::base::disk::{Lease, page_cache};
@@ -190,26 +190,46 @@ impl Queue {
     fn write_plaintext(&mut self, files: &impl Files, stream: &TcpStream) -> io::Result<usize> {
         use rustix::net::{SendFlags, send};
 
-        let Some(Piece::File(slice, route @ Route::ZeroCopy)) = self.pieces.front_mut() else {
-            return self.write_copy(files, STAGE_MAX, true, |bytes, precedes_zero_copy| {
-                // A header shares a packet with its records, because each packet wakes the peer.
-                let more = if precedes_zero_copy { SendFlags::MORE } else { SendFlags::empty() };
-                Ok(send(stream, bytes, SendFlags::NOSIGNAL | more)?)
-            });
-        };
+        if let Some(sent) = self.send_file(files, stream)? {
+            return Ok(sent);
+        }
+        self.write_copy(files, STAGE_MAX, true, |bytes, precedes_zero_copy| {
+            // A header shares a packet with its records, because each packet wakes the peer.
+            let more = if precedes_zero_copy { SendFlags::MORE } else { SendFlags::empty() };
+            Ok(send(stream, bytes, SendFlags::NOSIGNAL | more)?)
+        })
+    }
 
+    /// Sends from the front with `sendfile`, and returns the number of bytes. Returns `None` if the front takes another
+    /// route.
+    #[cfg(target_os = "linux")]
+    fn send_file(&mut self, files: &impl Files, stream: &TcpStream) -> io::Result<Option<usize>> {
+        use rustix::io::Errno;
+
+        let Some(Piece::File(slice, route @ Route::ZeroCopy)) = self.pieces.front_mut() else { return Ok(None) };
         let file = pin(files, slice)?;
         let mut position = slice.position;
         let len = SEND_FILE_MAX.min(slice.len as usize);
         if !page_cache::holds(&file, position, len) {
             *route = Route::Worker;
-            return Ok(0);
+            return Ok(None);
         }
 
-        if self.lent.last().is_none_or(|last| last.file != slice.file) {
-            self.lent.push(*slice);
+        match rustix::fs::sendfile(stream, &file, Some(&mut position), len) {
+            Ok(sent @ 1..) => {
+                if self.lent.last().is_none_or(|last| last.file != slice.file) {
+                    self.lent.push(*slice);
+                }
+                Ok(Some(sent))
+            }
+            Err(error @ (Errno::AGAIN | Errno::INTR)) => Err(error.into()),
+            // Some file systems reject `sendfile`, and a copy then succeeds, as in Java's `FileChannel.transferTo`.
+            // After any other failure, the copy's read and write show whether the file or the socket is at fault.
+            Ok(0) | Err(_) => {
+                *route = Route::Copy;
+                Ok(None)
+            }
         }
-        Ok(rustix::fs::sendfile(stream, &file, Some(&mut position), len)?)
     }
 
     #[cfg(not(target_os = "linux"))]
@@ -291,11 +311,12 @@ impl Piece {
         match self {
             Self::File(_, Route::Worker) => Ok(0),
             Self::File(slice, route) => match page_cache::read(&*pin(files, slice)?, buffer, slice.position) {
-                Ok(0) => Err(ErrorKind::UnexpectedEof.into()),
+                Ok(0) => Err(report(files, slice, ErrorKind::UnexpectedEof.into())),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {
                     *route = Route::Worker;
                     Ok(0)
                 }
+                Err(error) if error.kind() != ErrorKind::Interrupted => Err(report(files, slice, error)),
                 read => read,
             },
             _ => {
@@ -308,7 +329,7 @@ impl Piece {
 
 pub(super) fn pin(files: &impl Files, slice: &FileSlice) -> io::Result<Arc<File>> {
     check(files, slice)?;
-    files.pin(slice).ok_or_else(|| io::Error::other("a file that was being sent cannot be reopened"))
+    files.pin(slice).ok_or_else(|| report(files, slice, io::Error::other("it cannot be reopened")))
 }
 
 fn check(files: &impl Files, slice: &FileSlice) -> io::Result<()> {

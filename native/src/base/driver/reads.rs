@@ -12,7 +12,7 @@ use lab_common::id::Token;
 use lab_runtime::machine::{Input, Machine};
 use lab_storage::disk::{DiskError, FileSlice};
 
-use super::{Driver, Files, conn::Conn, queue, throttle};
+use super::{Driver, Files, conn::Conn, files::report, queue};
 
 /// The size of the buffer through which a slice is read into the page cache.
 const LOAD_STEP: usize = 256 << 10;
@@ -28,7 +28,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                 // The state machine repeats its search, and then meets the new file or the failure to open it.
                 None => Ok(()),
             };
-            results.push(result.inspect_err(report).map_err(|error| DiskError::Broken(error.to_string())));
+            let result = result.map_err(|error| self.read(|_, disk, _| report(disk, &slice, error)));
+            results.push(result.map_err(|error| DiskError::Broken(error.to_string())));
         }
         self.step(Input::Loaded { token, results });
     }
@@ -40,8 +41,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         let mut bytes = vec![0; slice.len as usize];
         let read = worker.run(move || file.read_exact_at(&mut bytes, slice.position).map(|()| bytes)).await?;
 
-        let bytes = read.inspect_err(report)?;
-        self.read(|_, disk, _| conn.queue.borrow_mut().supply(disk, bytes.into()))
+        self.read(|_, disk, _| {
+            let bytes = read.map_err(|error| report(disk, &slice, error))?;
+            conn.queue.borrow_mut().supply(disk, bytes.into())
+        })
     }
 }
 
@@ -56,12 +59,4 @@ fn load(file: &File, slice: FileSlice) -> io::Result<()> {
         }
     }
     Ok(())
-}
-
-/// Logs a failure of the device. A file that ends early was truncated meanwhile.
-fn report(error: &io::Error) {
-    if error.kind() != ErrorKind::UnexpectedEof {
-        let line = format!("cannot read a log file for a request: {error}. Check the disk");
-        throttle::warn(throttle::Category::Storage, &line, &line);
-    }
 }

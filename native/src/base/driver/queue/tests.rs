@@ -148,3 +148,17 @@ async fn a_frame_stays_incomplete_if_pages_in_the_socket_are_rewritten() {
     bench.rewrite(0);
     assert!(bench.transfer(1).await.is_err());
 }
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn slices_are_copied_if_sendfile_is_rejected() {
+    use rustix::{fs::OFlags, io::Errno};
+
+    let mut bench = Bench::new(&[COPY_MAX + 1, 100, 1_100_000]).await;
+    // A socket with this flag makes `sendfile` fail as it does on a file system without support for it.
+    rustix::fs::fcntl_setfl(&bench.sender, OFlags::APPEND | OFlags::NONBLOCK).unwrap();
+    let file = bench.disk.pin(&bench.slices[0]).unwrap();
+    assert_eq!(rustix::fs::sendfile(&bench.sender, &file, Some(&mut 0), 1), Err(Errno::INVAL));
+
+    assert!(bench.transfer(bench.frame.len()).await.unwrap() == bench.frame);
+}
