@@ -77,11 +77,32 @@ impl<'a> Request<'a> {
         Self { method, key, query: &[], range: None, body: None, md5: None }
     }
 
-    /// Adds the range and the time limits to `head`. `limit` is that of the whole attempt, if one is configured.
-    fn prepare<B>(&self, mut head: RequestBuilder<B>, limit: Option<Duration>) -> RequestBuilder<B> {
-        if let Some((first, last)) = self.range {
-            head = head.header("range", format!("bytes={first}-{last}"));
+    /// Returns the headers that the signature covers, sorted by name as it requires.
+    ///
+    /// A store may reject a header that is sent but not signed, as some releases of Ceph do with `Content-Type`. Only
+    /// those that a proxy may change stay unsigned: `Expect`, `Accept`, `Accept-Encoding` and `User-Agent`.
+    fn headers(&self) -> Vec<(&'static str, String)> {
+        let mut headers = Vec::new();
+        if let Some(body) = self.body {
+            headers.push(("content-length", body.len().to_string()));
+            headers.push(("content-type", "application/octet-stream".into()));
         }
+        if let Some(md5) = self.md5 {
+            headers.push(("content-md5", BASE64_STANDARD.encode(md5)));
+        }
+        if let Some((first, last)) = self.range {
+            headers.push(("range", format!("bytes={first}-{last}")));
+        }
+        headers.sort();
+        headers
+    }
+
+    /// Adds the signed headers and the time limits to `head`. `limit` is that of the whole attempt, if it has one.
+    fn prepare<B>(&self, mut head: RequestBuilder<B>, limit: Option<Duration>) -> RequestBuilder<B> {
+        for (name, value) in self.headers() {
+            head = head.header(name, value);
+        }
+
         let response_timeout = if self.body.is_some() { CONFIRMATION_TIMEOUT } else { STALL_TIMEOUT };
         head.config()
             .timeout_global(limit)
@@ -145,9 +166,7 @@ impl S3 {
         limit: Option<Duration>,
         progress: &Progress,
     ) -> Result<Response<Body>, Failure> {
-        let md5 = request.md5.map(|md5| BASE64_STANDARD.encode(md5));
-        let signed_header = md5.as_deref().map(|md5| ("content-md5", md5));
-        let url = self.sign(request, url, signed_header)?;
+        let url = self.sign(request, url)?;
         let url = url.as_str();
         progress.advance()?;
         let head = match request.method {
@@ -158,19 +177,17 @@ impl S3 {
             Method::Post => self.agent.post(url),
         };
         let body = request.body.expect("a PUT or POST has a body");
-        let mut head = request.prepare(head, limit).header("content-length", body.len());
-        if let Some((name, value)) = signed_header {
-            head = head.header(name, value);
-        }
+        let mut head = request.prepare(head, limit);
         if body.len() >= EXPECT_CONTINUE_BYTES {
             head = head.header("expect", "100-continue");
         }
         let mut reader = progress.track(body.reader());
-        Ok(head.content_type("application/octet-stream").send(SendBody::from_reader(&mut reader))?)
+        Ok(head.send(SendBody::from_reader(&mut reader))?)
     }
 
-    /// Returns `url` with the request's parameters and a signature, which also covers `header`.
-    fn sign(&self, request: &Request<'_>, url: &Url, header: Option<(&str, &str)>) -> io::Result<Url> {
+    /// Returns `url` with the request's parameters and a signature, which also covers its headers.
+    fn sign(&self, request: &Request<'_>, url: &Url) -> io::Result<Url> {
+        let headers = request.headers();
         let now = SystemTime::now().try_into().map_err(|_| io::Error::other("the system clock is out of range"))?;
         Ok(sign(
             &now,
@@ -182,7 +199,7 @@ impl S3 {
             self.bucket.region(),
             SIGNED_FOR.as_secs(),
             request.query.iter().copied(),
-            header.into_iter(),
+            headers.iter().map(|(name, value)| (*name, value.as_str())),
         ))
     }
 }

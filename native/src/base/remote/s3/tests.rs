@@ -47,6 +47,26 @@ impl Seen {
     fn parameter(&self, name: &str) -> Option<String> {
         self.url.query_pairs().find(|(it, _)| it == name).map(|(_, value)| value.into())
     }
+
+    /// Signs the request as it arrived, as a store does to verify it.
+    fn signed_again(&self) -> Self {
+        let time = jiff::civil::DateTime::strptime("%Y%m%dT%H%M%SZ", self.parameter("X-Amz-Date").unwrap()).unwrap();
+        let methods = [Method::Get, Method::Put, Method::Post, Method::Delete];
+        let query = Vec::from_iter(self.url.query_pairs().filter(|(name, _)| !name.starts_with("X-Amz-")));
+        let url = rusty_s3::signing::sign(
+            &jiff::tz::Offset::UTC.to_timestamp(time).unwrap(),
+            methods.into_iter().find(|method| method.to_str() == self.method).unwrap(),
+            self.url.clone(),
+            "the-id",
+            "the-secret",
+            None,
+            "us-east-1",
+            self.parameter("X-Amz-Expires").unwrap().parse().unwrap(),
+            query.iter().map(|(name, value)| (&**name, &**value)),
+            self.headers.iter().map(|(name, value)| (name.as_str(), value.as_str())),
+        );
+        Self { url, ..self.clone() }
+    }
 }
 
 /// Returns a response. Each of `headers` ends with a line break.
@@ -180,17 +200,33 @@ fn assert_fails<T: std::fmt::Debug>(result: Result<T, RemoteError>, cause: &str)
 }
 
 #[test]
-fn each_body_has_a_signed_checksum_and_a_matching_etag_confirms_it() {
+fn each_body_has_a_checksum_and_a_matching_etag_confirms_it() {
     for (text, methods) in [(SMALL, "PUT"), (LARGE, "POST PUT PUT PUT POST")] {
         let store = Fixture::new(|_, _| None);
         store.put(text).unwrap();
         assert_eq!((store.object().as_str(), store.methods().as_str()), (text, methods));
         for put in store.seen().iter().filter(|request| request.method == "PUT") {
             assert_eq!(put.headers["content-md5"], BASE64_STANDARD.encode(Md5::digest(&put.body)));
-            assert_eq!(put.parameter("X-Amz-SignedHeaders").unwrap(), "content-md5;host");
             assert!(put.url.path() == "/logs/a/b.log" && !put.url.as_str().contains("the-secret"));
         }
         assert_eq!(store.server.lock().unwrap().connections, 1);
+    }
+}
+
+#[test]
+fn the_signature_covers_every_header_that_a_proxy_keeps() {
+    let store = Fixture::new(|_, _| None);
+    store.put(SMALL).unwrap();
+    store.put(LARGE).unwrap();
+    store.get().unwrap();
+    store.s3.delete("a/b.log").unwrap();
+    assert_eq!(store.methods(), "PUT POST PUT PUT PUT POST GET DELETE");
+
+    for mut request in store.seen() {
+        request.headers.retain(|name, _| !["accept", "accept-encoding", "user-agent"].contains(&name.as_str()));
+        let names = Vec::from_iter(request.headers.keys().map(String::as_str));
+        assert_eq!(request.parameter("X-Amz-SignedHeaders").unwrap(), names.join(";"));
+        assert_eq!(request.parameter("X-Amz-Signature"), request.signed_again().parameter("X-Amz-Signature"));
     }
 }
 
