@@ -251,7 +251,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Broker,
-        "zstd and LZ4 blocks with corrupt codes are rejected, whereas Kafka's decoders sometimes decode them into different records.",
+        "LZ4 blocks with corrupt codes are rejected, whereas Kafka's decoders sometimes decode them into different records. Such zstd blocks are rejected by simulated brokers, by the lab's own clients and in a look-up by timestamp. When a real node appends or compacts a batch, libzstd decides, as in Kafka, but the lab's newer libzstd rejects more matches that reach beyond a frame's window.",
     ),
     not_built(
         Area::Broker,

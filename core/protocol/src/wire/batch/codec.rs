@@ -90,14 +90,17 @@ impl From<Codec> for Compression {
     }
 }
 
-/// Faster implementations of zstd frames and LZ4 blocks.
-///
-/// A decoder returns `None` if the output would exceed `max_bytes`, or if the data is not certainly valid. The portable
-/// decoder then decides, so it alone defines what is rejected, and with which error.
+/// Faster implementations of zstd streams and LZ4 blocks.
 pub trait NativeCodecs: Sync {
     fn compress_zstd(&self, records: &[u8], level: i32) -> Vec<u8>;
-    fn decompress_zstd(&self, frame: &[u8], max_bytes: usize) -> Option<Vec<u8>>;
+
+    /// Returns a reader of all the frames in `compressed`. It replaces the portable decoder, so its errors are final.
+    fn read_zstd(&self, compressed: Bytes) -> Box<dyn Read + Send + Sync>;
+
     fn compress_lz4(&self, block: &[u8], level: i32) -> Vec<u8>;
+
+    /// Returns `None` if the output would exceed `max_bytes`, or if the block is not certainly valid. The portable
+    /// decoder then decides whether it is rejected, and with which error.
     fn decompress_lz4(&self, block: &[u8], max_bytes: usize) -> Option<Vec<u8>>;
 }
 
@@ -106,8 +109,8 @@ pub trait NativeCodecs: Sync {
 #[derive(Clone, Copy)]
 pub struct Codecs {
     pub native: Option<&'static dyn NativeCodecs>,
-    /// If set, a decoder fails rather than produce more bytes than this, also within a block or frame. An error then does
-    /// not mean that the data is invalid.
+    /// If set, a decoder fails rather than return more bytes than this, and an error does not mean that the data is
+    /// invalid. Snappy and LZ4 fail before a larger block. libzstd first decompresses its block, of at most 128 KiB.
     pub budget_bytes: Option<usize>,
 }
 

@@ -22,7 +22,6 @@ pub use self::{
     aborted::AbortedFilter,
     builder::{BatchBuilder, ControlType, control_batch},
     codec::{Codec, Codecs, Compression, NativeCodecs},
-    decoder::has_exact_zstd_literals,
     end_marker::EndMarker,
     header::{
         BatchHeader, HEADER_LEN, LOG_OVERHEAD, MAGIC, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP,

@@ -1,20 +1,19 @@
 //! libzstd and liblz4, which Kafka also uses.
 
-use std::cell::RefCell;
+use std::{cell::RefCell, io::Read};
 
-use lab_protocol::wire::batch::{Codec, Codecs, Compression, NativeCodecs, has_exact_zstd_literals};
+use bytes::Bytes;
+use lab_protocol::wire::batch::{Codec, Codecs, Compression, NativeCodecs};
 use lz4::block::CompressionMode;
-use zstd_safe::{CCtx, DCtx, InBuffer, OutBuffer, ResetDirective};
+use zstd_safe::CCtx;
+
+use super::zstd::{self, CONTEXT_BYTES_MAX};
 
 pub(super) const NATIVE: Codecs = Codecs { native: Some(&Libraries), budget_bytes: None };
-
-/// The largest compression context that a thread keeps. A high level needs hundreds of megabytes for a large batch.
-const CONTEXT_BYTES_MAX: usize = 8 << 20;
 
 // Creating a context costs more than a small batch does.
 thread_local! {
     static ENCODER: RefCell<CCtx<'static>> = RefCell::new(CCtx::create());
-    static DECODER: RefCell<DCtx<'static>> = RefCell::new(DCtx::create());
 }
 
 struct Libraries;
@@ -35,18 +34,8 @@ impl NativeCodecs for Libraries {
         if written.is_ok() { frame } else { Codec::Zstd.compress(records) }
     }
 
-    fn decompress_zstd(&self, frame: &[u8], max_bytes: usize) -> Option<Vec<u8>> {
-        let mut content = Vec::with_capacity(max_bytes);
-        let is_whole = DECODER.with_borrow_mut(|decoder| {
-            decoder.reset(ResetDirective::SessionOnly).ok()?;
-            let mut output = OutBuffer::around(&mut content);
-            // Given a whole frame, libzstd takes a shortcut that does not limit the size of a decompressed block.
-            let (most, last) = frame.split_at(frame.len().checked_sub(1)?);
-            let mut input = InBuffer::around(most);
-            decoder.decompress_stream(&mut output, &mut input).ok().filter(|_| input.pos() == most.len())?;
-            Some(decoder.decompress_stream(&mut output, &mut InBuffer::around(last)) == Ok(0))
-        })?;
-        (is_whole && content.len() <= max_bytes && has_exact_zstd_literals(frame)).then_some(content)
+    fn read_zstd(&self, compressed: Bytes) -> Box<dyn Read + Send + Sync> {
+        Box::new(zstd::reader(compressed))
     }
 
     fn compress_lz4(&self, block: &[u8], level: i32) -> Vec<u8> {

@@ -6,9 +6,10 @@
 mod codecs;
 #[cfg(test)]
 mod tests;
+mod zstd;
 
 use bytes::Bytes;
-use lab_protocol::wire::batch::{BatchHeader, Codec, Codecs};
+use lab_protocol::wire::batch::{BatchHeader, Codec, Codecs, HEADER_LEN};
 use lab_runtime::{
     job::{self, Job, JobResult},
     machine::{Input, Outbox, Output},
@@ -63,6 +64,13 @@ fn budget_bytes(batch: &[u8], rules: &RecordRules, batches: usize) -> Option<usi
         Codec::Gzip => 16 << 10,
     };
     let budget = for_request / batches;
+    if codec == Codec::Zstd
+        && let Ok(Some(content_bytes)) = zstd_safe::get_frame_content_size(batch.get(HEADER_LEN..)?)
+        && content_bytes > budget as u64
+    {
+        return None;
+    }
+
     let keeps_codec = rules.compression.is_none_or(|target| target.codec == codec);
     (keeps_codec && batch.len() <= budget / EXPECTED_RATIO).then_some(budget)
 }

@@ -9,8 +9,6 @@ use zstd_safe::{CCtx, CParameter, InBuffer, OutBuffer};
 use super::*;
 
 const LIMIT: usize = 1 << 20;
-/// Fails for zstd rather than fall back to the portable decoder.
-const ONLY_NATIVE: Codecs = Codecs { budget_bytes: Some(LIMIT), ..NATIVE };
 
 fn rules() -> RecordRules {
     RecordRules::new(&LogConfig::default(), 0)
@@ -77,7 +75,7 @@ fn native_and_portable_decoders_agree_on_valid_and_mutated_frames() {
             1 | 2 if codec == Codec::Zstd => streamed_zstd(&mut rng, &plain),
             _ => NATIVE.compress(Compression { codec, level: rng.i32(1..18) }, &plain),
         });
-        for codecs in [Codecs::PORTABLE, NATIVE, ONLY_NATIVE] {
+        for codecs in [Codecs::PORTABLE, NATIVE] {
             assert_eq!(codecs.decompress(codec, &valid, plain.len()), Ok(plain.clone()), "seed {seed}");
             let limit = plain.len() - 1;
             assert_eq!(codecs.decompress(codec, &valid, limit), Err(BatchError::TooLarge { limit }));
@@ -85,41 +83,77 @@ fn native_and_portable_decoders_agree_on_valid_and_mutated_frames() {
 
         for _ in 0..100 {
             let frame = mutated(&mut rng, &valid);
-            assert_eq!(NATIVE.decompress(codec, &frame, LIMIT), codec.decompress(&frame, LIMIT), "seed {seed}");
+            let native = NATIVE.decompress(codec, &frame, LIMIT);
+            let portable = codec.decompress(&frame, LIMIT);
             let batches = vec![(batch(builder.clone().codec(codec), &frame), rules())];
             let in_place = validate_small(&batches);
             let job = Job::ValidateBatches { batches };
-            let expected = job.run();
-            assert_eq!(run_job(job), expected, "seed {seed}");
-            assert!(in_place.is_none_or(|result| result == expected), "seed {seed}");
+            let simulated = job.run();
+            let result = run_job(job);
+            assert!(in_place.is_none_or(|in_place| in_place == result), "seed {seed}");
+
+            // The zstd decoders may disagree on whether a corrupt block is valid, but not on what a valid one holds.
+            if codec == Codec::Lz4 || (native.is_ok() && portable.is_ok()) {
+                assert_eq!(native, portable, "seed {seed}");
+                assert_eq!(result, simulated, "seed {seed}");
+            }
         }
     }
 }
 
 #[test]
-fn the_decoders_agree_on_the_limits_of_windows_and_blocks() {
-    let plain = records(&mut Rng::with_seed(1), 2000).build().repeat(2);
-    let mut frame = streamed_zstd(&mut Rng::with_seed(1), &plain);
-    let mut frames = Vec::new();
-    for window_log in [10, 16, 17, 19, 27, 28] {
-        frame[5] = (window_log - 10) << 3;
-        frames.push(frame.clone());
+fn the_zstd_decoders_agree_on_the_framing() {
+    let plain = records(&mut Rng::with_seed(1), 10).build();
+    let frame = streamed_zstd(&mut Rng::with_seed(1), &plain);
+    let skippable = [0x50, 0x2a, 0x4d, 0x18, 1, 0, 0, 0, 0];
+    let mut streams = vec![[&frame[..], b"rubbish"].concat()];
+    for whole in [frame.repeat(2), [&skippable[..], &frame, &skippable].concat()] {
+        streams.extend((0..=whole.len()).map(|end| whole[..end].to_vec()));
+    }
+    for window_log in [10, 27, 28] {
+        streams.push([&frame[..5], &[(window_log - 10) << 3], &frame[6..]].concat());
     }
     for size in [128_u32 << 10, (128 << 10) + 1] {
         // The content's size, one run of that size, and an empty last block.
         let run = (size << 3 | 2).to_le_bytes();
-        frames.push([&frame[..4], &[0xa0], &size.to_le_bytes(), &run, &[1, 0, 0]].concat());
+        streams.push([&frame[..4], &[0xa0], &size.to_le_bytes(), &run, &[1, 0, 0]].concat());
     }
 
-    for (index, frame) in frames.into_iter().map(Bytes::from).enumerate() {
-        assert!(
-            NATIVE.decompress(Codec::Zstd, &frame, LIMIT) == Codec::Zstd.decompress(&frame, LIMIT),
-            "frame {index}"
-        );
+    for (index, stream) in streams.into_iter().map(Bytes::from).enumerate() {
+        let native = NATIVE.decompress(Codec::Zstd, &stream, LIMIT);
+        assert!(native.ok() == Codec::Zstd.decompress(&stream, LIMIT).ok(), "stream {index}");
     }
-    for codec in [Codec::Lz4, Codec::Zstd] {
-        let frame = NATIVE.compress(codec.into(), &plain).into();
-        assert!(ONLY_NATIVE.decompress(codec, &frame, LIMIT).unwrap() == plain);
+}
+
+#[test]
+fn libzstd_reads_a_frame_that_is_larger_than_its_window() {
+    let plain = records(&mut Rng::with_seed(1), 10_000).build();
+    for parameter in [CParameter::WindowLog(16), CParameter::CompressionLevel(1)] {
+        let mut encoder = CCtx::create();
+        encoder.set_parameter(parameter).unwrap();
+        encoder.set_parameter(CParameter::ChecksumFlag(true)).unwrap();
+        let mut frame = Vec::with_capacity(plain.len());
+        encoder.compress2(&mut frame, &plain).unwrap();
+        assert!(NATIVE.decompress(Codec::Zstd, &frame.clone().into(), LIMIT).unwrap() == plain);
+
+        // The message shows which decoder has read the frame to its end.
+        *frame.last_mut().unwrap() ^= 1;
+        let error = NATIVE.decompress(Codec::Zstd, &frame.into(), LIMIT).unwrap_err();
+        assert_eq!(error, BatchError::Decompress { codec: "zstd", why: "Restored data doesn't match checksum".into() });
+    }
+}
+
+#[test]
+fn a_match_beyond_the_window_is_rejected_also_after_a_frame_with_a_larger_window() {
+    let plain = records(&mut Rng::with_seed(1), 5000).build().repeat(2);
+    let valid = Bytes::from(streamed_zstd(&mut Rng::with_seed(1), &plain));
+    let narrowed = Bytes::from([&valid[..5], &[(14 - 10) << 3], &valid[6..]].concat());
+    let after_empty = Bytes::from([&NATIVE.compress(Codec::Zstd.into(), &[])[..], &narrowed].concat());
+    let single_segment = NATIVE.compress(Codec::Zstd.into(), &plain).into();
+
+    for (first, second) in [(&valid, &narrowed), (&single_segment, &after_empty)] {
+        assert!(NATIVE.decompress(Codec::Zstd, first, LIMIT).unwrap() == plain);
+        assert!(matches!(NATIVE.decompress(Codec::Zstd, second, LIMIT), Err(BatchError::Decompress { .. })));
     }
 }
 
@@ -146,9 +180,9 @@ fn only_small_batches_are_validated_in_place() {
             assert_eq!(out.written().len(), if is_small { 1 } else { 2 });
         }
 
-        // Only gzip is a stream. The others must fail before they have decompressed the first block.
+        // Only gzip and zstd are streams. The others must fail before they have decompressed the first block.
         let error =
             validate_with(&zeros(60_000), &rules(), Codecs { budget_bytes: Some(20_000), ..NATIVE }).unwrap_err();
-        assert_eq!(error == AppendError::UnpacksTooLarge { limit: 20_000 }, codec == Codec::Gzip);
+        assert_eq!(error == AppendError::UnpacksTooLarge { limit: 20_000 }, matches!(codec, Codec::Gzip | Codec::Zstd));
     }
 }

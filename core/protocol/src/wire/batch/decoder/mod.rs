@@ -11,24 +11,26 @@ mod gzip;
 mod lz4;
 mod snappy;
 mod zstd;
-mod zstd_literals;
 
 use std::io::{self, Error, ErrorKind, Read};
 
-pub use self::zstd::has_exact_zstd_literals;
+use bytes::Bytes;
+
 pub(super) use self::{
     lz4::{MAGIC as LZ4_MAGIC, NOT_COMPRESSED as LZ4_NOT_COMPRESSED},
     snappy::XERIAL_MAGIC,
 };
 use super::{BatchError, Codec, Codecs};
 
-/// A reader that decompresses the records of one batch, with one variant per compression codec.
+/// A reader that decompresses the records of one batch.
 pub(super) enum Decoder<'a> {
     None(&'a [u8]),
     Gzip(Box<gzip::GzipDecoder<'a>>),
     Snappy(snappy::SnappyDecoder<'a>),
     Lz4(lz4::Lz4Decoder<'a>),
     Zstd(zstd::ZstdDecoder<'a>),
+    /// It owns its input. If it borrowed, callers could no longer move the batch before they drop a `RecordStream`.
+    NativeZstd(Box<dyn Read + Send + Sync>),
 }
 
 impl<'a> Decoder<'a> {
@@ -41,7 +43,10 @@ impl<'a> Decoder<'a> {
             Codec::Gzip => gzip::GzipDecoder::new(compressed).map(|d| Self::Gzip(Box::new(d))),
             Codec::Snappy => snappy::SnappyDecoder::new(compressed, codecs).map(Self::Snappy),
             Codec::Lz4 => lz4::Lz4Decoder::new(compressed, codecs).map(Self::Lz4),
-            Codec::Zstd => Ok(Self::Zstd(zstd::ZstdDecoder::new(compressed, codecs))),
+            Codec::Zstd => Ok(match codecs.native {
+                Some(native) => Self::NativeZstd(native.read_zstd(Bytes::copy_from_slice(compressed))),
+                None => Self::Zstd(zstd::ZstdDecoder::new(compressed)),
+            }),
         };
         decoder.map_err(|error| failed(codec, &error))
     }
@@ -61,6 +66,7 @@ impl Read for Decoder<'_> {
             Self::Snappy(decoder) => decoder.read(buf),
             Self::Lz4(decoder) => decoder.read(buf),
             Self::Zstd(decoder) => decoder.read(buf),
+            Self::NativeZstd(decoder) => decoder.read(buf),
         }
     }
 }

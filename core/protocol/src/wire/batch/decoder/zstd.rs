@@ -1,18 +1,17 @@
 //! zstd, as read by zstd-jni's `ZstdInputStream`: concatenated frames, possibly with skippable frames between them. A
 //! truncated first frame is an error; a truncated later frame just ends the data. If a block is invalid, the output of
 //! the earlier blocks is returned before the error.
+//!
+//! This is the portable decoder. A real node's jobs use libzstd instead.
 
 use std::{
     borrow::Cow,
     io::{self, Cursor, Read},
 };
 
-use ruzstd::decoding::{BlockDecodingStrategy, DEFAULT_MAX_WINDOW_SIZE, FrameDecoder};
+use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 
-use super::{
-    Codecs, invalid,
-    zstd_literals::{Literals, little_endian},
-};
+use super::invalid;
 
 const MAGIC: u32 = 0xFD2F_B528;
 /// The lowest of the 16 consecutive magic numbers that mark a skippable frame.
@@ -23,19 +22,16 @@ const CHECKSUM: u8 = 0x04;
 const LAST_BLOCK: u8 = 0x01;
 const BLOCK_HEADER_LEN: usize = 3;
 const MAX_BLOCK_BYTES: u64 = 128 << 10;
-/// The largest content of a frame that a native codec decompresses, which it does in one piece.
-const MAX_NATIVE_BYTES: u64 = 16 << 20;
 /// The number of decompressed bytes that this decoder produces at a time. Kafka reads from zstd-jni in chunks of the
 /// same size (`ZstdCompression.decompressionOutputSize`).
 const CHUNK_BYTES: usize = 16 << 10;
-/// The type code of a zstd block whose content is stored uncompressed.
+/// The type code of a zstd block, or of a literals section, whose content is stored uncompressed.
 const RAW: u8 = 0;
 const RLE: u8 = 1;
 const COMPRESSED: u8 = 2;
 const RESERVED: u8 = 3;
 
 pub(in super::super) struct ZstdDecoder<'a> {
-    codecs: Codecs,
     rest: &'a [u8],
     frame: Option<Box<Frame<'a>>>,
     /// Whether at least one frame has been read to its end.
@@ -43,8 +39,8 @@ pub(in super::super) struct ZstdDecoder<'a> {
     /// The pending error if the first zstd frame is truncated. The decoder returns this error only after the output of
     /// the frame's complete blocks has been read.
     fault: Option<io::Error>,
-    /// The most recently decompressed output: up to 16 KiB, or a whole frame from a native codec. Its first `given` bytes
-    /// have already been returned to the reader.
+    /// The most recently decompressed output: up to 16 KiB. Its first `given` bytes have already been returned to the
+    /// reader.
     chunk: Vec<u8>,
     given: usize,
 }
@@ -65,12 +61,11 @@ struct Frame<'a> {
 }
 
 impl<'a> ZstdDecoder<'a> {
-    pub(super) fn new(compressed: &'a [u8], codecs: Codecs) -> Self {
-        Self { codecs, rest: compressed, frame: None, some_finished: false, fault: None, chunk: Vec::new(), given: 0 }
+    pub(super) fn new(compressed: &'a [u8]) -> Self {
+        Self { rest: compressed, frame: None, some_finished: false, fault: None, chunk: Vec::new(), given: 0 }
     }
 
-    /// Advances to the next non-skippable frame. Returns `Ok(false)` if there is none. Either opens `self.frame`, or puts
-    /// the whole content in `self.chunk`.
+    /// Opens the next non-skippable frame as `self.frame`. Returns `Ok(false)` if there is none.
     fn next_frame(&mut self) -> io::Result<bool> {
         while !self.rest.is_empty() {
             match frame_len(self.rest)? {
@@ -81,7 +76,7 @@ impl<'a> ZstdDecoder<'a> {
                         self.fault = Some(invalid("the frame is cut short"));
                     }
                     if let Some((header, end)) = last_whole_block {
-                        let mut frame = self.open(finish(&rest[..end], header).into(), None)?;
+                        let mut frame = Frame::open(finish(&rest[..end], header).into(), None)?;
                         frame.fault = wrong;
                         self.frame = Some(frame);
                         return Ok(true);
@@ -92,41 +87,15 @@ impl<'a> ZstdDecoder<'a> {
                     self.rest = &self.rest[len..];
                     self.some_finished = true;
                 }
-                FrameLen::Whole { len, blocks, header } => {
+                FrameLen::Whole { len, content_size } => {
                     let (frame, rest) = self.rest.split_at(len);
                     self.rest = rest;
-                    match self.decompress_natively(frame, &header, blocks) {
-                        Some(content) => {
-                            self.chunk = content;
-                            self.some_finished = true;
-                        }
-                        None => self.frame = Some(self.open(frame.into(), header.content_size)?),
-                    }
+                    self.frame = Some(Frame::open(frame.into(), content_size)?);
                     return Ok(true);
                 }
             }
         }
         self.fault.take().map_or(Ok(false), Err)
-    }
-
-    fn decompress_natively(&self, frame: &[u8], header: &FrameHeader, blocks: u64) -> Option<Vec<u8>> {
-        let native = self.codecs.native.filter(|_| header.window <= DEFAULT_MAX_WINDOW_SIZE)?;
-        // Libraries differ on matches that reach beyond the window. Content that fits in the window has none.
-        let max_bytes = header.window.min(blocks * MAX_BLOCK_BYTES).min(MAX_NATIVE_BYTES);
-        let max_bytes = self.codecs.within_budget(max_bytes as usize);
-        match header.content_size {
-            None => native.decompress_zstd(frame, max_bytes),
-            Some(size) if size > max_bytes as u64 => None,
-            Some(size) => native.decompress_zstd(frame, size as usize).filter(|content| content.len() as u64 == size),
-        }
-    }
-
-    fn open(&self, frame: Cow<'a, [u8]>, content_size: Option<u64>) -> io::Result<Box<Frame<'a>>> {
-        // `ruzstd` decompresses a whole window before it returns the first byte.
-        if self.codecs.budget_bytes.is_some() {
-            return Err(invalid("the frame may exceed the budget"));
-        }
-        Frame::open(frame, content_size)
     }
 
     /// Refills `self.chunk` with the next 16 KiB of decompressed data, or with the rest of the current zstd frame. It
@@ -263,8 +232,7 @@ enum FrameLen {
     Skippable(usize),
     Whole {
         len: usize,
-        blocks: u64,
-        header: FrameHeader,
+        content_size: Option<u64>,
     },
 }
 
@@ -286,19 +254,7 @@ fn frame_len(bytes: &[u8]) -> io::Result<FrameLen> {
     if !is_start_of(MAGIC, !0) {
         return Err(invalid("neither a zstd frame nor a skippable one"));
     }
-    Ok(FrameHeader::read(bytes)?.map_or(NO_BLOCK, |header| walk_blocks(bytes, header, &mut |_| {})))
-}
-
-/// Whether `frame` is a whole zstd frame in which each Huffman stream ends exactly with its last literal
-/// (RFC 8878, 4.2.2). libzstd does not check this on most processors, and returns other literals for a corrupt stream.
-pub fn has_exact_zstd_literals(frame: &[u8]) -> bool {
-    let Ok(Some(header)) = FrameHeader::read(frame) else { return false };
-    let mut code = None;
-    let mut are_exact = true;
-    let len = walk_blocks(frame, header, &mut |block| {
-        are_exact &= Literals::read(block).and_then(|literals| literals.check(&mut code)).is_some();
-    });
-    are_exact && matches!(len, FrameLen::Whole { .. })
+    Ok(FrameHeader::read(bytes)?.map_or(NO_BLOCK, |header| walk_blocks(bytes, &header)))
 }
 
 struct FrameHeader {
@@ -342,9 +298,8 @@ impl FrameHeader {
     }
 }
 
-/// Finds the end of a frame, and calls `visit` with the content of each compressed block.
-fn walk_blocks(bytes: &[u8], frame: FrameHeader, visit: &mut dyn FnMut(&[u8])) -> FrameLen {
-    let mut blocks = 0;
+/// Finds the end of a frame.
+fn walk_blocks(bytes: &[u8], frame: &FrameHeader) -> FrameLen {
     let mut at = frame.len;
     let mut last_whole_block = None;
     loop {
@@ -372,10 +327,6 @@ fn walk_blocks(bytes: &[u8], frame: FrameHeader, visit: &mut dyn FnMut(&[u8])) -
         if kind == COMPRESSED && has_reserved_mode(&bytes[content..end]).unwrap_or(false) {
             return wrong("a reserved bit of a block's modes is set");
         }
-        if kind == COMPRESSED {
-            visit(&bytes[content..end]);
-        }
-        blocks += 1;
         last_whole_block = Some((at, end));
         at = end;
         if header as u8 & LAST_BLOCK != 0 {
@@ -384,7 +335,7 @@ fn walk_blocks(bytes: &[u8], frame: FrameHeader, visit: &mut dyn FnMut(&[u8])) -
     }
     let len = at + if frame.has_checksum { 4 } else { 0 };
     if len <= bytes.len() {
-        FrameLen::Whole { len, blocks, header: frame }
+        FrameLen::Whole { len, content_size: frame.content_size }
     } else {
         FrameLen::Cut { last_whole_block, why: None }
     }
@@ -393,7 +344,7 @@ fn walk_blocks(bytes: &[u8], frame: FrameHeader, visit: &mut dyn FnMut(&[u8])) -
 /// Whether a compressed zstd block sets the reserved bits of `Symbol_Compression_Modes` (RFC 8878, 3.1.1.3.2.1), or
 /// `None` if it is too short. libzstd has rejected such blocks since 1.5.6, but `ruzstd` does not check this.
 fn has_reserved_mode(block: &[u8]) -> Option<bool> {
-    let sequences = Literals::read(block)?.sequences;
+    let sequences = skip_literals(block)?;
     let modes = match *sequences.first()? {
         0 => return Some(false),
         1..128 => 1,
@@ -401,4 +352,32 @@ fn has_reserved_mode(block: &[u8]) -> Option<bool> {
         255 => 3,
     };
     Some(sequences.get(modes)? & 0x03 != 0)
+}
+
+/// Returns what follows the literals section of a compressed block (RFC 8878, 3.1.1.3.1), or `None` if that section is
+/// truncated.
+fn skip_literals(block: &[u8]) -> Option<&[u8]> {
+    let kind = block.first()? & 0x03;
+    let format = block[0] >> 2 & 0x03;
+    let (header_len, count_at, count_bits) = match (kind, format) {
+        (RAW | RLE, 0 | 2) => (1, 3, 5),
+        (RAW | RLE, 1) => (2, 4, 12),
+        (RAW | RLE, _) => (3, 4, 20),
+        (_, 0 | 1) => (3, 4, 10),
+        (_, 2) => (4, 4, 14),
+        (_, _) => (5, 4, 18),
+    };
+
+    let sizes = little_endian(block, 0, header_len)? >> count_at;
+    let len = match kind {
+        RAW => sizes,
+        RLE => 1,
+        _ => sizes >> count_bits,
+    };
+    block.get(header_len + len as usize..)
+}
+
+/// Reads the `len` bytes at position `from` as a little-endian number, or returns `None` if the input is too short.
+fn little_endian(bytes: &[u8], from: usize, len: usize) -> Option<u64> {
+    Some(bytes.get(from..from + len)?.iter().rev().fold(0, |number, &byte| number << 8 | u64::from(byte)))
 }
