@@ -22,6 +22,11 @@ pub(super) fn json<'a>(target: &'a Target, codec: &str, listener: Listener) -> R
     repeat(target, listener, &records::json(target, codec, 64)?, 1600)
 }
 
+/// Produces batches that are larger than the window which `option` of the `zstd` command selects.
+pub(super) fn large_zstd<'a>(target: &'a Target, option: &str) -> Result<Round<'a>> {
+    repeat(target, Listener::Plaintext, &[records::zstd(800, option)?], 100)
+}
+
 pub(super) fn large(target: &Target) -> Result<Round<'_>> {
     let mut value = vec![0; 1_000_000];
     fastrand::Rng::with_seed(1).fill(&mut value);

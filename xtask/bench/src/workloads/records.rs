@@ -9,7 +9,7 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_protocol::wire::batch::{self, BatchBuilder};
+use lab_protocol::wire::batch::{self, BatchBuilder, Codec, HEADER_LEN};
 use serde_json::json;
 use xshell::{Shell, cmd};
 
@@ -82,6 +82,21 @@ pub(super) fn encode(
     }
     cache.insert(key, batches.clone());
     Ok(batches)
+}
+
+/// Returns a batch of `count` [`SHIPMENTS`], compressed by the `zstd` command with `option`. kcat cannot set the window.
+pub(super) fn zstd(count: usize, option: &str) -> Result<Bytes> {
+    let timestamp = now_ms();
+    let mut builder = BatchBuilder::new();
+    for shipment in &SHIPMENTS[..count] {
+        builder.push(timestamp, None, Some(shipment.as_bytes()), &[]);
+    }
+
+    let plain = builder.clone().build().slice(HEADER_LEN..);
+    let sh = Shell::new()?;
+    let output = cmd!(sh, "zstd -c {option}").stdin(plain).output().context("this workload needs the zstd command")?;
+    let (header, records) = builder.codec(Codec::Zstd).compress_with(|_| output.stdout);
+    Ok([&header.encode()[..], &records].concat().into())
 }
 
 /// Returns a batch with one value of 100 bytes.

@@ -59,6 +59,14 @@ impl Rows {
         self.each("json", &codecs, "Produce 1,600 batches of 64 JSON records", |target, codec| {
             produce::json(target, codec, Plaintext)
         });
+        self.one(
+            "window-64k-zstd",
+            "Produce 100 batches of 800 JSON records, with franz-go's zstd window of 64 KiB",
+            |target| produce::large_zstd(target, "--zstd=wlog=16"),
+        );
+        self.one("level-1-zstd", "Produce 100 batches of 800 JSON records, with zstd's level 1", |target| {
+            produce::large_zstd(target, "-1")
+        });
         self.each(
             "recompress",
             &codecs[1..],
