@@ -131,7 +131,9 @@ pub struct Simulation {
 impl Simulation {
     pub fn new(challenge: &Challenge, round: usize, seed: u64) -> Self {
         let grader = Grader::new(challenge, round, seed, WALL_MS);
-        let cluster = grader.cluster();
+        let mut cluster = grader.cluster();
+        // The short delay of real clusters avoids a bug of kafka-python, which does not run here.
+        cluster.configs.insert("group.initial.rebalance.delay.ms", "0");
         let copies = cluster.brokers.min(3);
         let mut scenario = format!("controllers=1\nbrokers={}\n", cluster.brokers);
         // As on one machine, a transaction's markers are then written before the program begins the next.

@@ -59,8 +59,13 @@ fn with_current_lesson(line: String) -> String {
     }
 }
 
+/// Updates a `line` that shows the preset rebalance delay, which was 0 up to release 0.7.0.
+fn with_current_preset(line: String) -> String {
+    line.replace("lab preset: group.initial.rebalance.delay.ms=0 ", "lab preset: group.initial.rebalance.delay.ms=100 ")
+}
+
 fn difference(block: &Block, printed: &str) -> Option<String> {
-    let expected = Vec::from_iter(block.output.lines().map(compact).map(with_current_lesson));
+    let expected = Vec::from_iter(block.output.lines().map(compact).map(with_current_lesson).map(with_current_preset));
     let missing = missing_lines(&expected.join("\n"), printed);
     (!missing.is_empty())
         .then(|| format!("{}: these lines are missing\n{}\n--- output\n{printed}", block.location, missing.join("\n")))

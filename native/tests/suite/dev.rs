@@ -58,6 +58,14 @@ fn all_topics_exist_when_it_is_ready() {
 }
 
 #[test]
+fn a_new_group_waits_briefly_for_its_members_metadata() {
+    let tmp = tempfile::tempdir().unwrap();
+    let script = r#""$LAB" tool kafka-configs --describe --all --entity-type brokers --entity-name 1"#;
+    let output = dev(tmp.path(), &["--", "sh", "-c", script]).output().unwrap();
+    assert!(lab::stdout(&output).contains(" group.initial.rebalance.delay.ms=100 "), "{}", stderr(&output));
+}
+
+#[test]
 fn the_first_request_to_a_new_topic_succeeds() {
     let requests: [fn(&mut Client, String) -> i16; 3] = [
         |client, name| client.metadata(Some(&[name])).unwrap().topics[0].error_code,

@@ -49,7 +49,8 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct Cluster {
     pub brokers: u16,
-    /// Broker settings. They shorten waits, and leave everything that clients rely on at Kafka's defaults.
+    /// Broker settings, in addition to the driver's presets. They shorten waits, and leave everything that clients rely
+    /// on at Kafka's defaults.
     pub configs: SortedMap<&'static str, &'static str>,
     /// Whether a Schema Registry runs beside the brokers.
     pub has_registry: bool,
@@ -59,7 +60,6 @@ impl Cluster {
     fn of(challenge: &Challenge) -> Self {
         let brokers = challenge.brokers.unwrap_or(1);
         let mut configs = SortedMap::from([
-            ("group.initial.rebalance.delay.ms", "0"),
             ("group.consumer.min.heartbeat.interval.ms", "500"),
             ("group.consumer.heartbeat.interval.ms", "500"),
             ("offsets.topic.num.partitions", "3"),

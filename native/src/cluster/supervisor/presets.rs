@@ -7,7 +7,9 @@ use crate::base::properties;
 /// usable. Keys that the user has set in `config` are omitted.
 pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEntry> {
     let copies = brokers.min(3).to_string();
-    let mut settings = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];
+    // With no delay, a group's first rebalance can end before a new consumer has its topic's metadata. The consumer
+    // gets no partitions and rejoins, and kafka-python 3.0 sometimes never applies that second assignment.
+    let mut settings = vec![("group.initial.rebalance.delay.ms", "100".to_owned(), "3000")];
     if brokers < 3 {
         settings.push(("offsets.topic.replication.factor", copies.clone(), "3"));
         settings.push(("share.coordinator.state.topic.replication.factor", copies.clone(), "3"));

@@ -43,7 +43,7 @@ impl Cluster {
     pub fn kafka_with(config: &[(&str, &str)]) -> Result<Option<Self>> {
         let Some(libs) = peer::jars()? else { return Ok(None) };
         // Match `kafka-lab up`, so that the timings are comparable.
-        let nodes = Peer::up_with(&libs, 3, &[&[("group.initial.rebalance.delay.ms", "0")], config].concat())?;
+        let nodes = Peer::up_with(&libs, 3, &[&[("group.initial.rebalance.delay.ms", "100")], config].concat())?;
         wait_port(&nodes.bootstrap)?;
         Ok(Some(Self { bootstrap: nodes.bootstrap.clone(), nodes: Nodes::Kafka(nodes) }))
     }
