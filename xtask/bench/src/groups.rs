@@ -22,8 +22,8 @@ use xtask::{
 use crate::{client, usage::cpu_seconds};
 
 const NODES: usize = 3;
-/// The broker settings for both Kafka Lab and Apache Kafka in this benchmark. Kafka Lab disables the initial rebalance
-/// delay by default, so Apache Kafka must too for a fair comparison.
+/// The broker settings for both Kafka Lab and Apache Kafka in this benchmark. Their default initial rebalance delays
+/// differ, so a fair comparison must set one.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
 /// The number of consumer groups in the failover benchmark. Each loses a member at the same moment, and the median of
 /// their failover times is reported.

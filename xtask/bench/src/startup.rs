@@ -11,9 +11,9 @@ use xtask::{
 
 use crate::usage::{Metrics, median, print_ratios, rss_mib};
 
-/// Broker settings for Apache Kafka. Kafka Lab disables the initial rebalance delay by default, so Apache Kafka must
+/// Broker settings for Apache Kafka. Kafka Lab shortens the initial rebalance delay by default, so Apache Kafka must
 /// too for a fair comparison.
-const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
+const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "100")];
 const RUNS: usize = 5;
 /// Shell command that produces and consumes one record. `$0` is the bootstrap address.
 const ROUND_TRIP: &str =
