@@ -71,6 +71,9 @@ impl State {
             (ViolationKind::Stalled, _, Some(Append { is_transactional: true, .. })) => {
                 note = "The transaction was never committed, so read_committed consumers do not see it.".into();
             }
+            (ViolationKind::Stalled, Assigned, _) if self.is_unused_assignment(index) => {
+                note = "The instance never sent a Fetch request for these partitions.".into();
+            }
             (ViolationKind::Lost, Rejected, _) if event.lane == Lane::Kafka || self.challenge.stdin => {
                 note = "A failed send shows only in the record's callback or future.".into();
             }
@@ -127,13 +130,16 @@ impl State {
             Some(record) => format!("{summary} It never got past {}.", self.records[record].name),
             None => summary,
         };
+        let [last, previous] = if kind == ViolationKind::Stalled { self.last_events(run) } else { [None; 2] };
         let candidates = [
             own(&[Exited]),
+            last,
             own(&[Terminated]),
             fetched,
             self.shared_assignment(run),
             own(&[Rejected, Lookup]),
             fault,
+            previous,
             own(&[Effect, Produced]).or(known.started),
         ];
         self.violation(kind, summary, Vec::from_iter(blocked.filter(|_| fetched.is_some())), &candidates)
@@ -186,13 +192,13 @@ impl State {
             (ViolationKind::Lost, _) => self.unprocessed(record),
             (ViolationKind::Stalled, _) => {
                 let last = |kinds: &[EventKind]| self.last(0..self.final_stop(), kinds, |_| true);
-                vec![
-                    with_it(&[Fetched]),
-                    with_it(&[Produced]),
-                    last(&[Fault]),
-                    last(&[Rejected, Left]),
-                    with_it(&[Input]),
-                ]
+                let mut events = vec![with_it(&[Produced]), last(&[Fault]), last(&[Rejected, Left])];
+                let latest: Vec<_> = self.programs.current().into_iter().map(|run| self.last_events(run)).collect();
+                events.extend(latest.iter().map(|[last, _]| *last));
+                events.push(with_it(&[Fetched]));
+                events.extend(latest.iter().map(|[_, previous]| *previous));
+                events.push(with_it(&[Input]));
+                events
             }
             (ViolationKind::Duplicated, [first, second, ..]) => {
                 self.repeated(record, *first.min(second), *first.max(second))
@@ -215,6 +221,20 @@ impl State {
             }
         };
         self.violation(kind, summary, records, &candidates)
+    }
+
+    /// Returns the last event of `run` before the final stop, and the one before that. They show where it stalled.
+    pub fn last_events(&self, run: usize) -> [Option<usize>; 2] {
+        let lane = self.lane(run);
+        let since = self.programs.runs[run].started.unwrap_or_default()..self.final_stop();
+        let mut own = since.rev().filter(|it| self.events[*it].lane == lane || self.events[*it].to == Some(lane));
+        [own.next(), own.next()]
+    }
+
+    /// Whether `event` gave partitions to a run that never sent a Fetch request.
+    fn is_unused_assignment(&self, event: usize) -> bool {
+        let run = self.programs.runs.iter().find(|run| run.assigned == Some(event));
+        run.is_some_and(|run| run.positions.is_empty() && run.partitions.values().any(|it| !it.is_empty()))
     }
 
     /// Returns the event at which the grader began to stop the program for good, or else the end of the events. What

@@ -162,12 +162,9 @@ pub(super) async fn stuck_instance(lab: &Lab) -> Result<(), String> {
         let mut state = lab.state();
         let summary =
             format!("Instance 1 still had its partitions more than {} after it got stuck.", seconds(TAKEOVER_MS));
-        let violation = state.violation(
-            ViolationKind::Stalled,
-            summary,
-            vec![victim],
-            &[fault, state.programs.runs[second].started],
-        );
+        let [last, previous] = state.last_events(run);
+        let steps = [fault, state.programs.runs[second].started, last, previous];
+        let violation = state.violation(ViolationKind::Stalled, summary, vec![victim], &steps);
         state.violations.push(violation);
         state.programs.is_broken = true;
     }
