@@ -14,6 +14,7 @@ use crate::{
         control::{self, Request},
         set_aside,
         status::{Status, wait_until_alive},
+        voters::{NonVoter, find_non_voters},
     },
 };
 
@@ -70,6 +71,10 @@ pub(super) fn start(args: &StartArgs) -> Outcome {
     let (node, dir) = (NodeId(args.node.id), args.node.on.dir.path_to_change()?);
     let action = Action::Start { node };
     perform(&dir, &action)?;
+    for controller in find_non_voters(&dir).iter().filter(|it| it.id == node) {
+        format!("warning: {controller}").lines().for_each(print::note);
+    }
+
     if args.wait {
         wait_until_alive(node, Duration::from_millis(args.timeout), || status_of(&dir))?;
     }
@@ -121,13 +126,16 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
         status: &'a Status,
         #[serde(skip_serializing_if = "Vec::is_empty")]
         set_aside: Vec<set_aside::SetAside>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        non_voters: Vec<NonVoter>,
     }
 
     let set_aside = set_aside::find(dir);
     // A cluster that does not start may have set something aside too.
     let status = status_of(dir).inspect_err(|_| set_aside.iter().for_each(|it| eprintln!("{it}")))?;
+    let non_voters = find_non_voters(dir);
     if json {
-        print::json(&Report { status: &status, set_aside });
+        print::json(&Report { status: &status, set_aside, non_voters });
         return Ok(());
     }
     let rows: Vec<Vec<String>> = status
@@ -154,6 +162,9 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
             "partitions: {}, under-replicated {}, without a leader {}",
             status.partitions, status.under_replicated, status.offline
         );
+    }
+    for controller in &non_voters {
+        controller.to_string().lines().for_each(print::line);
     }
     for dir in &status.offline_dirs {
         println!("offline log directory: {dir}");

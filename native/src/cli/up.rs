@@ -32,7 +32,7 @@ use crate::{
             fresh::OldCluster,
             layout::{self, ClusterSpec, Layout},
             leaders::Elections,
-            metrics_port, stopping, tiered,
+            metrics_port, stopping, tiered, voters,
         },
     },
     server::node::{self, config::DATA, endpoint},
@@ -173,6 +173,9 @@ impl UpArgs {
         }
         if let Some(warning) = deadlock {
             tracing::warn!("{warning}");
+        }
+        for controller in voters::find_non_voters(&layout.dir) {
+            tracing::warn!("{controller}");
         }
         Ok((layout, had_data))
     }

@@ -2,11 +2,12 @@
 
 use std::{
     fs,
+    io::{BufRead, BufReader},
     path::Path,
-    process::{Child, Stdio},
+    process::{Child, Command, Stdio},
 };
 
-use crate::lab::{free_ports, lab, run, stderr, until};
+use crate::lab::{Cluster, free_ports, lab, run, signal, stderr, stdout, until};
 
 const CLUSTER_ID: &str = "AkFGS0EtTEFCLURFTU8tMQ";
 
@@ -145,4 +146,121 @@ fn a_controller_is_formatted_with_valid_initial_voters() {
     assert!(outcome(&["format", "-c", &file, "-N"]).unwrap_err().contains("needs the --cluster-id"));
     format(&file, &["-I", &voter, "--feature", "kraft.version=1"]).unwrap();
     assert_eq!(directory_id(dir.path(), 1), CLUSTER_ID);
+}
+
+/// Gives node `id` of `up` a new data directory, and returns what `start` printed.
+fn recreate(cluster: &Cluster, id: &str) -> String {
+    cluster.control(&["kill", id]);
+    fs::remove_dir_all(cluster.dir.path().join(format!("node-{id}/data"))).unwrap();
+    let output = cluster.try_control(&["start", id]);
+    assert!(output.status.success(), "{output:?}");
+    stderr(&output)
+}
+
+fn make_dynamic(cluster: &Cluster) {
+    let dir = cluster.dir.path().to_str().unwrap();
+    let upgrade = ["tool", "--dir", dir, "kafka-features", "upgrade", "--feature", "kraft.version=1"];
+    until("every voter to report its directory", || outcome(&upgrade).ok());
+    wait_for_voters(cluster);
+}
+
+/// Waits until the quorum has three voters, all of which have the whole log.
+fn wait_for_voters(cluster: &Cluster) {
+    until("three voters", || {
+        let quorum = cluster.try_control(&["quorum", "describe", "--json"]);
+        let quorum: serde_json::Value = serde_json::from_slice(&quorum.stdout).ok()?;
+        let voters = quorum["replicas"].as_array()?.iter().filter(|it| it["kind"] == "voter" && it["lag"] == 0);
+        (voters.count() == 3).then_some(())
+    });
+}
+
+/// Returns the shell commands in a `message` about a controller that is not a voter.
+fn commands_in(message: &str) -> Vec<&str> {
+    message.lines().filter(|line| line.starts_with("    ")).collect()
+}
+
+fn run_in_shell(command: &str) {
+    let binary = fs::canonicalize(lab(&[]).get_program()).unwrap();
+    let script = format!("kafka-lab() {{ \"$LAB\" \"$@\"; }}\n{command}");
+    let output = Command::new("bash").args(["-c", &script]).env("LAB", binary).output().unwrap();
+    assert!(output.status.success(), "{command}: {output:?}");
+}
+
+#[test]
+fn a_recreated_controller_is_reported_until_the_printed_commands_make_it_a_voter() {
+    let cluster = Cluster::up(&["--brokers", "1", "--secure"]);
+    assert_eq!(recreate(&cluster, "101"), "", "a static quorum accepts any directory");
+    make_dynamic(&cluster);
+    assert_eq!(cluster.status().get("non_voters"), None);
+
+    let warning = recreate(&cluster, "101");
+    assert!(warning.contains("controller 101 is not a voter"), "{warning}");
+    assert_eq!(commands_in(&cluster.control(&["status"])), commands_in(&warning));
+    assert_eq!(cluster.status()["non_voters"][0]["id"], 101);
+
+    let [remove, add] = commands_in(&warning)[..] else { panic!("{warning}") };
+    wait_for_leader(&cluster);
+    run_in_shell(remove);
+    assert_eq!(commands_in(&cluster.control(&["status"])), [add]);
+    run_in_shell(add);
+    assert!(!cluster.control(&["status"]).contains("not a voter"));
+
+    cluster.control(&["stop", "102"]);
+    wait_for_leader(&cluster);
+}
+
+/// Waits until the quorum commits a change.
+fn wait_for_leader(cluster: &Cluster) {
+    let change = ["configs", "set", "--brokers", &format!("log.retention.ms={}", fastrand::u32(1_000_000..))];
+    until("a quorum leader", || cluster.try_control(&change).status.success().then_some(()));
+}
+
+#[test]
+fn a_quorum_that_has_lost_most_voters_recovers_with_the_printed_directory_id() {
+    let cluster = Cluster::up(&["--brokers", "1"]);
+    make_dynamic(&cluster);
+    recreate(&cluster, "101");
+    until("the observer to catch up", || {
+        let quorum = cluster.try_control(&["quorum", "describe"]);
+        let is_current =
+            |line: &str| matches!(Vec::from_iter(line.split_whitespace())[..], ["101", "observer", _, "0", _]);
+        stdout(&quorum).lines().any(is_current).then_some(())
+    });
+
+    let warning = recreate(&cluster, "102");
+    let (_, rest) = warning.split_once(" set directory.id=").expect(&warning);
+    let old_id = rest.split(' ').next().unwrap();
+    cluster.control(&["kill", "102"]);
+    let path = cluster.dir.path().join("node-102/data/meta.properties");
+    let meta = fs::read_to_string(&path).unwrap();
+    let new_id = meta.lines().find_map(|line| line.strip_prefix("directory.id=")).unwrap();
+    fs::write(&path, meta.replace(new_id, old_id)).unwrap();
+
+    assert_eq!(stderr(&cluster.try_control(&["start", "102"])), "");
+    wait_for_leader(&cluster);
+    assert_eq!(commands_in(&cluster.control(&["status"])).len(), 2, "the usual remedy now applies to 101");
+}
+
+#[test]
+fn up_reports_a_controller_that_it_has_recreated() {
+    let snapshots = "metadata.log.max.record.bytes.between.snapshots=10000";
+    let mut cluster = Cluster::up(&["--brokers", "1", "--config", snapshots]);
+    make_dynamic(&cluster);
+    // The record with the voters is then only read from a snapshot.
+    cluster.control(&["topics", "create", "wide", "--partitions", "150"]);
+    for id in [101, 102] {
+        let log = cluster.dir.path().join(format!("node-{id}/data/__cluster_metadata-0"));
+        let is_snapshot = |file: &fs::DirEntry| file.path().extension().is_some_and(|it| it == "checkpoint");
+        until("a snapshot", || fs::read_dir(&log).unwrap().flatten().find(is_snapshot));
+    }
+    signal(cluster.supervisor_pid(), "TERM");
+    cluster.wait();
+    fs::remove_dir_all(cluster.dir.path().join("node-103")).unwrap();
+
+    let mut up = lab(&["up", "--no-page", "--dir", cluster.dir.path().to_str().unwrap()]);
+    let mut up = up.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    BufReader::new(up.stdout.as_mut().unwrap()).lines().map_while(Result::ok).find(|line| line.starts_with("ready "));
+    signal(up.id(), "TERM");
+    let log = stderr(&up.wait_with_output().unwrap());
+    assert!(log.contains("controller 103 is not a voter") && commands_in(&log).len() == 2, "{log}");
 }

@@ -31,6 +31,7 @@ pub mod status;
 pub(crate) mod stopping;
 pub(crate) mod temporary;
 pub(crate) mod tiered;
+pub(crate) mod voters;
 
 use std::{sync::Arc, time::Duration};
 

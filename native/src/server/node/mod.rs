@@ -55,10 +55,10 @@ pub(crate) use self::{
     format::{format_new_dirs, format_with, format_with_voters},
     listen::{Ports, check_ports},
     lock::DirLock,
-    preflight::meta_properties,
+    preflight::{meta_properties, quoted_path},
     quorum_check::{check_quorum, check_quorum_for},
     security::restrict_to_owner,
-    stored_metadata::registration,
+    stored_metadata::{StoredVoters, registration},
 };
 use crate::base::{
     clock::Clock,

@@ -175,6 +175,6 @@ impl Target<'_> {
     }
 }
 
-pub(super) fn quoted_path(path: &Path) -> String {
+pub(crate) fn quoted_path(path: &Path) -> String {
     quote(&std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).to_string_lossy())
 }

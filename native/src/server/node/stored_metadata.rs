@@ -9,10 +9,13 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     batch::{Batch, BatchHeader, ControlType, HEADER_LEN, batches},
-    control_records::KRaftVersionRecord,
+    control_records::{KRaftVersionRecord, VotersRecord},
     message::Message,
     metadata_records::RegisterBrokerRecord,
 };
@@ -41,6 +44,46 @@ pub(super) struct StoredMetadata {
 /// Returns the latest registration of broker `id` in the metadata log of the controller that uses `data_dir`.
 pub(crate) fn registration(data_dir: &Path, id: NodeId) -> Option<RegisterBrokerRecord> {
     StoredMetadata::read(data_dir, false).registrations.remove(&id)
+}
+
+/// The voters of a dynamic quorum (KIP-853), as one controller's metadata log has them.
+#[derive(Debug, Default)]
+pub(crate) struct StoredVoters {
+    /// The epoch and the end offset of the log, by which Raft decides which log is the most recent.
+    pub(crate) log_end: (i32, i64),
+    /// The directory ID of each voter. It is empty for a static quorum.
+    pub(crate) directories: SortedMap<NodeId, Uuid>,
+}
+
+impl StoredVoters {
+    /// Reads the latest snapshot in `data_dir` and the log after it. The controller may be running.
+    pub(crate) fn read(data_dir: &Path) -> Self {
+        let mut stored = Self::default();
+        let log_dir = data_dir.join(METADATA_DIR);
+        if let Some((end_offset, path)) = files(&log_dir, "checkpoint").pop() {
+            read_segment(&path, 0, |batch| stored.apply(batch));
+            stored.log_end.1 = end_offset;
+        }
+
+        let start = stored.log_end.1;
+        files(&log_dir, "log").iter().try_for_each(|(_, path)| read_segment(path, start, |batch| stored.apply(batch)));
+        stored
+    }
+
+    fn apply(&mut self, batch: &Batch) {
+        self.log_end = (batch.header.partition_leader_epoch, batch.header.last_offset() + 1);
+        if !batch.header.is_control() {
+            return;
+        }
+
+        for record in batch.records().map_while(Result::ok) {
+            if record.key.as_deref().and_then(ControlType::from_key) == Some(ControlType::KRaftVoters)
+                && let Ok(set) = VotersRecord::from_bytes(0, &record.value.unwrap_or_default())
+            {
+                self.directories = set.voters.iter().map(|it| (NodeId(it.voter_id), it.voter_directory_id)).collect();
+            }
+        }
+    }
 }
 
 impl StoredMetadata {
