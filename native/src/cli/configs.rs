@@ -35,7 +35,7 @@ pub(super) enum ConfigsCommand {
         #[arg(required = true, value_name = "KEY=VALUE", value_parser = pair)]
         pairs: Vec<(String, String)>,
         /// Reset this setting to its default in the same change. May be repeated
-        #[arg(long, value_name = "KEY")]
+        #[arg(long, value_name = "KEY", value_parser = key)]
         unset: Vec<String>,
         #[command(flatten)]
         bootstrap: Bootstrap,
@@ -48,7 +48,7 @@ pub(super) enum ConfigsCommand {
         #[command(flatten)]
         resource: Resource,
         /// Settings to reset to their defaults
-        #[arg(required = true, value_name = "KEY")]
+        #[arg(required = true, value_name = "KEY", value_parser = key)]
         keys: Vec<String>,
         #[command(flatten)]
         bootstrap: Bootstrap,
@@ -80,6 +80,11 @@ impl Resource {
             (None, None) => (BROKER, String::new()),
         }
     }
+}
+
+/// Parses the name of a setting to reset. A broker accepts any name, and would change nothing for `KEY=VALUE`.
+fn key(text: &str) -> Result<String, &'static str> {
+    if text.contains('=') { Err("expected the name of a setting, without a value") } else { Ok(text.into()) }
 }
 
 pub(super) fn run(command: ConfigsCommand) -> Outcome {

@@ -12,18 +12,22 @@ use std::{
 use clap::{Args, Parser, Subcommand, value_parser};
 use lab_lessons::exercise::{GET_KAFKA, contains};
 
-use super::{Cli, DEV_BOOTSTRAP, DEV_DIR, faults, pair, schemas};
+use super::{Cli, DEV_BOOTSTRAP, DEV_DIR, faults, pair, schemas, up::check_config};
 use crate::{
-    base::{
-        failure::{Failure, Outcome, While},
-        properties,
-    },
+    base::failure::{Failure, Outcome, While},
     client::clients::block_on,
     cluster::{
         http::Files,
         lesson::distribution,
-        supervisor::{credentials, layout, practice, status::Status},
+        supervisor::{
+            credentials,
+            layout::{self, ClusterSpec, Layout},
+            practice,
+            status::Status,
+            tiered,
+        },
     },
+    server::node,
 };
 
 /// The `kafka-lab` subcommands that select their cluster with `--dir`: `status` and the fault injection commands. When
@@ -198,13 +202,19 @@ fn up(dir: &Path, UpArgs { brokers, controllers, secure, tiered, config, schema_
     options.extend(secure.then(|| "--secure".into()));
     options.extend(tiered.then(|| "--tiered".into()));
     options.extend(schema_registry.then(|| "--schema-registry=0".into()));
-    for (key, value) in &config {
-        let warning = properties::check(key, value).map_err(|error| Failure::usage(format!("--config {error}")))?;
-        if let Some(warning) = warning {
-            tracing::warn!("{warning}");
+    options.extend(config.iter().map(|(key, value)| format!("--config={key}={value}")));
+
+    // `up` would find a mistake only after the previous practice cluster has been deleted.
+    check_config(&config)?;
+    let config = if tiered { tiered::settings(&config, None) } else { config };
+    let spec = ClusterSpec { brokers, controllers, combined: false, port, config, host: None, bind: None, secure };
+    // The files of the previous cluster must not count, so the check gets a directory that does not exist.
+    for config in Layout::check_spec(&dir.join("new"), &spec)? {
+        if !secure {
+            node::check_tls(&config)?;
         }
-        options.push(format!("--config={key}={value}"));
     }
+
     practice::start(dir, &options)?;
     let status = status(dir)?;
     println!("practice cluster in {}", dir.display());

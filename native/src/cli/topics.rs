@@ -1,22 +1,34 @@
 //! `topics list|create|describe|alter|empty|delete`.
 
-use std::{fmt, ops::Deref};
+use std::{
+    fmt,
+    ops::Deref,
+    thread,
+    time::{Duration, Instant},
+};
 
 use clap::{Args, Subcommand};
-use lab_client::tool::admin::{delete_topic, describe_topics};
+use lab_client::tool::admin::{API_TIMEOUT_MS, create_topic, delete_topic, describe_topics};
+use lab_protocol::{
+    authorize::Operation,
+    wire::{create_topics::CreatableTopic, error::ErrorCode},
+};
+use lab_server::metadata::topic_name;
 use serde_json::json;
 
 use super::{Bootstrap, pair, print};
 use crate::{
-    base::failure::{Outcome, While},
+    base::failure::{Failure, Outcome, While},
     client::{
-        admin::{self, Connections, Target, kafka_error},
+        admin::{self, Connections, Target, kafka_error, permissions},
         records::{
             empty,
             offsets::{self, Leaders, Which},
         },
     },
 };
+
+const QUOTA_BACKOFF: Duration = Duration::from_millis(500);
 
 // The topic of a command: an operand, or an option as in Kafka's tools and kcat.
 #[derive(Clone, Debug, Args)]
@@ -67,6 +79,24 @@ impl TopicNames {
         }
         names
     }
+
+    /// Fails if an operand after the first is more likely the value of an option than the name of a new topic.
+    fn reject_stray_values(&self) -> Outcome {
+        for word in self.operands.iter().skip(1) {
+            // The page's console has the form `topics create NAME PARTITIONS REPLICATION_FACTOR`.
+            if !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit()) {
+                return Err(Failure::usage(format!("{word} is a number, so no topic was created")).next(
+                    "Use --partitions and --replication-factor. If the number is a topic's name, put --topic before \
+                     each name.",
+                ));
+            }
+            if word.contains('=') {
+                return Err(Failure::usage(format!("{word} is not a topic name, so no topic was created"))
+                    .next("Put --config before each setting."));
+            }
+        }
+        Ok(())
+    }
 }
 
 #[derive(Debug, Subcommand)]
@@ -85,7 +115,7 @@ pub(super) enum TopicsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Create topics
+    /// Create topics. If one of them is invalid or already exists, none is created
     Create {
         #[command(flatten)]
         topics: TopicNames,
@@ -167,10 +197,9 @@ pub(super) fn run(command: TopicsCommand) -> Outcome {
             list(&bootstrap.target()?, &search.unwrap_or_default(), !exclude_internal, json)
         }
         TopicsCommand::Create { topics, partitions, replication_factor, config, bootstrap, json } => {
-            let target = bootstrap.target()?;
-            for_each(&topics.distinct(), "created", json, |topic| {
-                admin::create_topic(&target, topic, partitions, replication_factor, &config)
-            })
+            topics.reject_stray_values()?;
+            let requested = admin::new_topic("", partitions, replication_factor, &config);
+            create(&bootstrap.target()?, &topics.distinct(), &requested, json)
         }
         TopicsCommand::Describe { topics, topic, bootstrap, json } => {
             describe(&bootstrap.target()?, &[topics, topic].concat(), json)
@@ -204,7 +233,7 @@ pub(super) fn run(command: TopicsCommand) -> Outcome {
             }
             Ok(())
         }
-        TopicsCommand::Delete { topics, bootstrap, json, .. } => delete(&bootstrap.target()?, &topics.distinct(), json),
+        TopicsCommand::Delete { topics, bootstrap, json, .. } => delete(&bootstrap.target()?, topics.distinct(), json),
     }
 }
 
@@ -217,6 +246,41 @@ fn list(bootstrap: &Target, search: &str, include_internal: bool, as_json: bool)
         names.iter().for_each(|name| print::line(name));
     }
     Ok(())
+}
+
+/// Creates `topics`, each with the partitions, replicas and settings of `model`.
+fn create(bootstrap: &Target, topics: &[&str], model: &CreatableTopic, as_json: bool) -> Outcome {
+    let mut cluster = Connections::new(bootstrap);
+    let named = |topic: &str| CreatableTopic { name: topic.into(), ..model.clone() };
+
+    if topics.len() == 1 {
+        return for_each(topics, "created", as_json, |topic| Ok(create_topic(&mut cluster, named(topic))?));
+    }
+
+    for (index, topic) in topics.iter().enumerate() {
+        // The controller compares a name only with those of existing topics.
+        if let Some(earlier) = topics[..index].iter().find(|earlier| topic_name::collide(topic, earlier)) {
+            let cause = format!("{topic} collides with {earlier}, because '.' and '_' count as equal");
+            return Err(Failure::new(cause).next("No topic was created."));
+        }
+        within_quota(|| admin::validate_topic(&mut cluster, named(topic)))?;
+    }
+
+    for_each(topics, "created", as_json, |topic| within_quota(|| Ok(create_topic(&mut cluster, named(topic))?)))
+}
+
+/// Retries `request` while it exceeds `controller_mutation_rate` (KIP-599). A validation counts against that quota too,
+/// and must not make the creation fail halfway.
+fn within_quota(mut request: impl FnMut() -> Outcome) -> Outcome {
+    let began = Instant::now();
+    loop {
+        let outcome = request();
+        let is_throttled = outcome.as_ref().is_err_and(|it| it.kafka_error == Some(ErrorCode::ThrottlingQuotaExceeded));
+        if !is_throttled || began.elapsed() >= Duration::from_millis(API_TIMEOUT_MS) {
+            return outcome;
+        }
+        thread::sleep(QUOTA_BACKOFF);
+    }
 }
 
 fn describe(bootstrap: &Target, topics: &[String], as_json: bool) -> Outcome {
@@ -274,16 +338,21 @@ fn preview_deletion(bootstrap: &Target, name: &str, only: Option<i32>, as_json: 
     Ok(())
 }
 
-fn delete(bootstrap: &Target, topics: &[&str], as_json: bool) -> Outcome {
+fn delete(bootstrap: &Target, mut topics: Vec<&str>, as_json: bool) -> Outcome {
     let mut cluster = Connections::new(bootstrap);
     // A name that does not exist suggests a mistyped command, such as `delete orders dry-run`.
     if topics.len() > 1 {
-        for topic in topics {
+        for topic in &topics {
             offsets::topic(&mut cluster, topic).map_err(|failure| failure.next("No topic was deleted."))?;
         }
+
+        // A topic that the login may not delete goes first, so that the command fails before it deletes another. Only
+        // the controller knows whether Delete on the cluster permits it after all (`ControllerApis.deleteTopics`).
+        let denied = permissions::find_denied(&mut cluster, &topics, Operation::Delete)?;
+        topics.sort_by_key(|topic| denied.as_deref() != Some(topic));
     }
 
-    for_each(topics, "deleted", as_json, |topic| {
+    for_each(&topics, "deleted", as_json, |topic| {
         delete_topic(&mut cluster, topic)?;
         Ok(())
     })

@@ -158,17 +158,16 @@ impl UpArgs {
                 // A cluster that still runs is the better explanation for ports in use.
                 drop(Layout::lock_for_removal(&dir)?);
             }
-            configs.iter().try_for_each(|config| self.check_ports(config))?;
+            configs.iter().try_for_each(|config| self.check_node(config, &spec))?;
             old.map_or(Ok(()), OldCluster::remove)?;
         }
-        let layout = Layout::open(&dir, &spec)?;
+        let layout = Layout::open_checked(&dir, &spec, &|config| self.check_node(config, &spec))?;
         let had_data = layout.existed && layout.file.nodes.iter().any(|entry| entry.dir.join(DATA).exists());
         layout.format_nodes()?;
 
         let mut deadlock = None;
         for entry in &layout.file.nodes {
             let config = node::read_config(&entry.dir.join("server.properties"))?;
-            self.check_ports(&config)?;
             deadlock = deadlock.or_else(|| config.quorum_deadlock());
         }
         if let Some(warning) = deadlock {
@@ -180,9 +179,17 @@ impl UpArgs {
         Ok((layout, had_data))
     }
 
-    /// Checks that the ports of the node with this `config` are free, including its metrics port. This reports a
-    /// conflict before the node starts, instead of in the node's log.
-    fn check_ports(&self, config: &ServerConfig) -> Outcome {
+    /// Checks that the node with this `config` can start with these options, and that its ports are free. The node would
+    /// do so too, but only after the options have changed its files.
+    fn check_node(&self, config: &ServerConfig, spec: &ClusterSpec) -> Outcome {
+        if self.record {
+            node::check_recordable(config)?;
+        }
+        // The stores of a secured cluster may not have been generated yet.
+        if !spec.secure && !self.config.is_empty() {
+            node::check_tls(config)?;
+        }
+
         node::check_ports(config)?;
         let Some(first) = self.metrics_port else { return Ok(()) };
         endpoint::bind_metrics_on(self.metrics_host.as_deref(), metrics_port(first, config.node.node_id)?).map(drop)

@@ -23,7 +23,7 @@ use lab_protocol::{
         api::{ApiKey, Request},
         api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
         create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
-        create_topics::{CreatableTopic, CreatableTopicConfig},
+        create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
         describe_quorum::DescribeQuorumRequest,
         error::ErrorCode,
         frame,
@@ -410,16 +410,40 @@ pub fn create_topic(
     replication_factor: i16,
     configs: &[(String, String)],
 ) -> Outcome {
+    let requested = new_topic(topic, partitions, replication_factor, configs);
+    Ok(admin::create_topic(&mut Connections::new(bootstrap), requested)?)
+}
+
+/// Returns the entry of a CreateTopics request for `topic`.
+pub(crate) fn new_topic(
+    topic: &str,
+    partitions: i32,
+    replication_factor: i16,
+    configs: &[(String, String)],
+) -> CreatableTopic {
     let configs =
         configs.iter().map(|(name, value)| CreatableTopicConfig { name: name.clone(), value: Some(value.clone()) });
-    let requested = CreatableTopic {
+    CreatableTopic {
         name: topic.into(),
         num_partitions: partitions,
         replication_factor,
         configs: configs.collect(),
         ..Default::default()
-    };
-    Ok(admin::create_topic(&mut Connections::new(bootstrap), requested)?)
+    }
+}
+
+/// Fails if the controller would reject `topic`, which is one of several. Nothing is created.
+pub(crate) fn validate_topic(cluster: &mut Connections, topic: CreatableTopic) -> Outcome {
+    let what = format!("cannot create topic {}", topic.name);
+    let timeout_ms = CONTROLLER_TIMEOUT.as_millis() as i32;
+    let request = CreateTopicsRequest { topics: vec![topic], timeout_ms, validate_only: true };
+
+    let result = cluster.request("createTopics", Destination::Controller, &request, |_| 0)?.topics.pop();
+    let result = result.ok_or_else(|| no_result(Some("topic")))?;
+    match result.error_code {
+        0 => Ok(()),
+        code => Err(kafka_error(&what, code, result.error_message.as_deref()).next("No topic was created.")),
+    }
 }
 
 /// Increases the number of partitions of `topic` to `count`.

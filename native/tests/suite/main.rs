@@ -15,6 +15,7 @@ mod proxy;
 mod skip;
 
 // Tests.
+mod arguments;
 mod bad_input;
 mod browse;
 mod challenge;

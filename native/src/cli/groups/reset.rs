@@ -155,6 +155,11 @@ impl ApplyArgs {
         if method == Method::Now {
             plans.iter().try_for_each(|plan| reset::check_empty(cluster, &plan.group))?;
         }
+        // Each group has its own offset commit, so a later one must not fail for a reason that is known now.
+        if plans.len() > 1 && !self.dry_run {
+            plans.iter().try_for_each(|plan| reset::check_possible(cluster, plan, method))?;
+        }
+
         // Printing comes last, so that a closed pipe cannot leave some of the groups out.
         let mut applied = Vec::new();
         let mut outcome = Ok(());

@@ -24,7 +24,10 @@ use super::{Progress, find, hidden_offsets_note, is_share, leaders, no_offsets};
 use crate::{
     base::failure::{Failure, Outcome},
     client::{
-        admin::{Connections, kafka_error, permissions::check_may_commit},
+        admin::{
+            Connections, kafka_error,
+            permissions::{check_may_commit, check_may_reset},
+        },
         records::offsets::{check_partition, topic},
     },
 };
@@ -186,6 +189,21 @@ pub(crate) fn check_empty(cluster: &mut Connections, group: &str) -> Outcome {
     active.map_or(Ok(()), |found| Err(has_members(group, &found.state)))
 }
 
+/// Fails if the login or the group's type would keep `method` from applying `plan`. Nothing is changed.
+pub(crate) fn check_possible(cluster: &mut Connections, plan: &Plan, method: Method) -> Outcome {
+    let group = &plan.group;
+    with_group_coordinator(cluster, group, |cluster, coordinator| {
+        let active = find(cluster, group, coordinator)?.filter(|found| !found.is_inactive());
+        if method == Method::RemoveMembers
+            && let Some(active) = active
+        {
+            check_removable(group, &active)?;
+        }
+        check_may_reset(cluster, group, coordinator)?;
+        check_may_commit(cluster, &topics_of(plan))
+    })
+}
+
 pub(crate) enum Attempt {
     /// These offsets were committed. Each `from` is the offset that was replaced.
     Applied(Vec<Change>),
@@ -229,14 +247,17 @@ pub(crate) fn attempt(cluster: &mut Connections, plan: &Plan, removes_members: b
     })
 }
 
+fn topics_of(plan: &Plan) -> Vec<&str> {
+    Vec::from_iter(BTreeSet::from_iter(plan.changes.iter().map(|it| it.topic.as_str())))
+}
+
 fn name_of(change: &Change) -> TopicPartition {
     TopicPartition::new(&change.topic, change.partition)
 }
 
 /// Returns the changes that `plan` makes now to the group's `current` offsets, or fails if the plan is out of date.
 fn resolve(cluster: &mut Connections, plan: &Plan, current: &Offsets) -> Outcome<Vec<Change>> {
-    let topics = BTreeSet::from_iter(plan.changes.iter().map(|it| it.topic.as_str()));
-    check_may_commit(cluster, &Vec::from_iter(topics))?;
+    check_may_commit(cluster, &topics_of(plan))?;
 
     let mut offsets: Offsets = plan.changes.iter().map(|it| (name_of(it), it.to)).collect();
     if let Some(moving) = &plan.moving {
@@ -291,13 +312,19 @@ fn check_range(cluster: &mut Connections, offsets: &Offsets) -> Outcome {
     })
 }
 
-/// Removes all members, as `Admin.removeMembersFromConsumerGroup` does (KIP-571).
-fn remove_members(cluster: &mut Connections, group: &str, coordinator: i32, found: &GroupDescription) -> Outcome {
+fn check_removable(group: &str, found: &GroupDescription) -> Outcome {
     if matches!(found.group_type, GroupType::Share | GroupType::Streams) {
         let failure =
             Failure::usage(format!("cannot remove the members of {group}, which is a share or streams group"));
         return Err(failure.next("Stop its consumers instead."));
     }
+    Ok(())
+}
+
+/// Removes all members, as `Admin.removeMembersFromConsumerGroup` does (KIP-571).
+fn remove_members(cluster: &mut Connections, group: &str, coordinator: i32, found: &GroupDescription) -> Outcome {
+    check_removable(group, found)?;
+
     let identity = |member: &Member| MemberIdentity {
         member_id: member.id.clone(),
         group_instance_id: member.instance_id.clone(),

@@ -253,6 +253,15 @@ impl Layout {
     ///
     /// Also writes each node's `server.properties`, but only if all of them are valid.
     pub fn open(dir: &Path, spec: &ClusterSpec) -> Outcome<Self> {
+        Self::open_checked(dir, spec, &|_| Ok(()))
+    }
+
+    /// Like [`Self::open`], but writes the nodes' files only if the configuration of each passes `check`.
+    pub(crate) fn open_checked(
+        dir: &Path,
+        spec: &ClusterSpec,
+        check: &dyn Fn(&ServerConfig) -> Outcome,
+    ) -> Outcome<Self> {
         if !dir.join(CLUSTER_FILE).exists() {
             Self::check_spec(dir, spec)?;
         }
@@ -278,6 +287,7 @@ impl Layout {
                 layout.first_config(entry, spec, credentials.as_ref())?
             };
             confine::check_links(&entry.dir, &layout.file.cluster_id)?;
+            check(&configs::parse(entry, &config)?)?;
             Ok(config)
         });
         let mut configs = configs.collect::<Outcome<Vec<_>>>()?;

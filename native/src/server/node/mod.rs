@@ -57,7 +57,7 @@ pub(crate) use self::{
     lock::DirLock,
     preflight::{meta_properties, quoted_path},
     quorum_check::{check_quorum, check_quorum_for},
-    security::restrict_to_owner,
+    security::{check_recordable, check_tls, restrict_to_owner},
     stored_metadata::{StoredVoters, registration},
 };
 use crate::base::{

@@ -60,15 +60,29 @@ pub(super) fn with_oauth(mut config: ServerConfig) -> Outcome<ServerConfig> {
 /// configuration and every frame.
 pub(super) fn prepare(config: &ServerConfig, options: &Options, node: &mut NodeConfig) -> Outcome {
     remote::hide_secrets(&mut node.properties);
-    match (config.secret_source(), &options.record) {
-        (Some(source), Some(_)) => {
-            return Err(Failure::new(format!(
-                "cannot record this node: {source}, so the recording would hold secrets"
-            ))
-            .next("Start it without --record."));
-        }
-        (Some(_), None) => node.nonce_key = random_secret(),
-        (None, _) => {}
+    if options.record.is_some() {
+        check_recordable(config)?;
+    }
+    if config.secret_source().is_some() {
+        node.nonce_key = random_secret();
+    }
+    Ok(())
+}
+
+/// Fails if a recording of the node would hold secrets.
+pub(crate) fn check_recordable(config: &ServerConfig) -> Outcome {
+    let Some(source) = config.secret_source() else { return Ok(()) };
+    Err(Failure::new(format!("cannot record this node: {source}, so the recording would hold secrets"))
+        .next("Start it without --record."))
+}
+
+/// Fails if the node could not load its TLS stores.
+pub(crate) fn check_tls(config: &ServerConfig) -> Outcome {
+    if config.controller {
+        load_tls(config, Listener::Controller)?;
+    }
+    if config.broker {
+        load_tls(config, Listener::Broker)?;
     }
     Ok(())
 }
