@@ -203,10 +203,8 @@ pub(super) fn run(args: ChaosArgs) -> Outcome {
         print::note("Without --input, --value and --match have no effect.");
     }
     let mut grading = Grading::begin("chaos", &args.report, &args.command)?;
-    let ([key, value], registry) = args.records.prepare(args.input.as_deref().unwrap_or_default())?;
+    let (chaos, registry) = args.records.prepare(&args.chaos())?;
     grading.registry_url = registry.as_ref().map(|registry| registry.client.url().into());
-    let chaos = Chaos { key, value, ..args.chaos() };
-    chaos.contents(chaos.first_number(wall_ms()), wall_ms()).map_err(Failure::usage)?;
     let options = typed_options();
     if options.iter().any(|word| word.to_string_lossy().split('=').next() == Some("--for")) {
         print::note(

@@ -44,7 +44,7 @@ use super::{
 };
 use crate::{
     base::{
-        failure::{Failure, Outcome, While},
+        failure::{Failure, Outcome},
         random::random_u64,
     },
     client::{
@@ -174,8 +174,7 @@ pub(super) fn run(args: &ProduceArgs) -> Outcome {
         // This setting also limits a line. The topic's `max.message.bytes` still applies.
         config.max_request_size = MAX_JSON_LINE_BYTES;
     }
-    let only = (!args.reads_input()).then(|| parser.record(args.value.as_ref().map(bytes)));
-    let only = only.transpose().doing(|| if args.tombstone { "--tombstone" } else { "--value" }.into())?;
+    let only = (!args.reads_input()).then(|| parser.record_of_options()).transpose()?;
     let is_interactive = only.is_none() && std::io::stdin().is_terminal();
     if is_interactive {
         print::note("enter one record per line; press Ctrl-D to finish");

@@ -10,7 +10,9 @@ use std::{cell::LazyCell, path::PathBuf, sync::Arc};
 
 use clap::Args;
 use lab_browse::{formats::DataFormat, records::Schemas};
+use lab_formats::Format;
 
+use self::files::NewSchemas;
 use super::{Bootstrap, DEV_BOOTSTRAP, formats::FormatArgs, print, selection::is_selected_by_environment};
 use crate::{
     base::failure::{Failure, Outcome, While},
@@ -139,62 +141,93 @@ pub(super) struct SchemaArgs {
     formats: FormatArgs,
 }
 
+/// The options for the keys, or those for the values.
+struct PartArgs<'a> {
+    /// `key` or `value`.
+    name: &'static str,
+    subject: &'a Option<String>,
+    file: &'a Option<PathBuf>,
+    id: Option<i32>,
+    format: &'a Option<DataFormat>,
+    message: &'a Option<String>,
+}
+
 impl SchemaArgs {
-    /// Returns the encoders of keys and of values. `find_registry` is called only if one is needed.
+    /// Returns the encoders of keys and of values, and the schema files that they need. Nothing is registered yet, so
+    /// that the caller can first try the encoders on its other arguments. `find_registry` is called only if one is needed.
     pub(super) fn encoders(
         &self,
         topic: &str,
         find_registry: impl FnOnce() -> Outcome<Option<Arc<Client>>>,
-    ) -> Outcome<[Option<Encoder>; 2]> {
+    ) -> Outcome<([Option<Encoder>; 2], NewSchemas<'_>)> {
         let registry = LazyCell::new(find_registry);
-        let encoder = |part: &str,
-                       subject: &Option<String>,
-                       file: &Option<PathBuf>,
-                       id: Option<i32>,
-                       format: &Option<DataFormat>,
-                       message: &Option<String>| {
-            match (format.as_ref().unwrap_or(&DataFormat::Auto), subject.is_some() || file.is_some() || id.is_some()) {
-                (DataFormat::Auto, false) if message.is_some() => {
-                    return Err(Failure::usage(format!(
-                        "--{part}-message needs a schema, such as that of --{part}-subject"
-                    )));
+        let mut encoders = [None, None];
+        let mut new_schemas = NewSchemas::default();
+        for (index, part) in self.parts().iter().enumerate() {
+            let PartArgs { name, subject, file, id, format, message } = *part;
+            if !part.uses_registry()? {
+                if format.as_ref().is_some_and(|format| *format != DataFormat::Auto) {
+                    encoders[index] = Some(Encoder::Chosen(self.formats.codec(name, format, message)?));
                 }
-                (DataFormat::Auto, false) => return Ok(None),
-                (DataFormat::Auto | DataFormat::Registry, _) => {}
-                (_, false) => {
-                    return self.formats.codec(part, format, message).map(|codec| Some(Encoder::Chosen(codec)));
-                }
-                (other, true) => {
-                    return Err(Failure::usage(format!("--{part}-format {} uses no registered schema", other.name()))
-                        .next("Pass either the format or the schema."));
-                }
+                continue;
             }
-            let registry = (*registry).clone()?.ok_or_else(|| missing(&format!("the schema of the {part}s")))?;
-            let subject = subject.clone().unwrap_or_else(|| format!("{topic}-{part}"));
-            let id = match (id, file) {
-                (Some(id), _) => id,
-                (None, Some(file)) => files::register(&registry, &subject, file, &self.formats.proto_path)?,
-                (None, None) => registry.version(&subject, None).doing(|| format!("cannot get subject {subject}"))?.id,
+
+            let registry = (*registry).clone()?.ok_or_else(|| missing(&format!("the schema of the {name}s")))?;
+            let subject = subject.clone().unwrap_or_else(|| format!("{topic}-{name}"));
+            let (id, schema) = match file {
+                Some(file) => {
+                    let schema = new_schemas.add(index, registry, subject, file, &self.formats.proto_path)?;
+                    (Encoder::UNREGISTERED, schema)
+                }
+                None => {
+                    let latest = || registry.version(&subject, None).doing(|| format!("cannot get subject {subject}"));
+                    let id = id.map_or_else(|| latest().map(|version| version.id), Ok)?;
+                    (id, registry.schema(id).doing(|| format!("cannot get schema {id}"))?)
+                }
             };
-            let schema = registry.schema(id).doing(|| format!("cannot get schema {id}"))?;
-            if file.is_some() {
-                for note in schema.unchecked_declarations() {
-                    print::note(&note);
-                }
+            if message.is_some() && schema.format() == Format::Protobuf {
+                schema.check_message(message.as_deref()).doing(|| format!("--{name}-message"))?;
             }
-            Ok(Some(Encoder::Registered { id, schema, message: message.clone() }))
-        };
-        let FormatArgs { key_format, key_message, value_format, value_message, .. } = &self.formats;
-        Ok([
-            encoder("key", &self.key_subject, &self.key_schema, self.key_schema_id, key_format, key_message)?,
-            encoder(
-                "value",
-                &self.value_subject,
-                &self.value_schema,
-                self.value_schema_id,
-                value_format,
-                value_message,
-            )?,
-        ])
+            encoders[index] = Some(Encoder::Registered { id, schema, message: message.clone() });
+        }
+        Ok((encoders, new_schemas))
+    }
+
+    fn parts(&self) -> [PartArgs<'_>; 2] {
+        [
+            PartArgs {
+                name: "key",
+                subject: &self.key_subject,
+                file: &self.key_schema,
+                id: self.key_schema_id,
+                format: &self.formats.key_format,
+                message: &self.formats.key_message,
+            },
+            PartArgs {
+                name: "value",
+                subject: &self.value_subject,
+                file: &self.value_schema,
+                id: self.value_schema_id,
+                format: &self.formats.value_format,
+                message: &self.formats.value_message,
+            },
+        ]
+    }
+}
+
+impl PartArgs<'_> {
+    /// Whether the part is encoded with a registered schema. Fails if its options contradict each other.
+    fn uses_registry(&self) -> Outcome<bool> {
+        let part = self.name;
+        let names_schema = self.subject.is_some() || self.file.is_some() || self.id.is_some();
+        match (self.format.as_ref().unwrap_or(&DataFormat::Auto), names_schema) {
+            (DataFormat::Auto, false) if self.message.is_some() => {
+                Err(Failure::usage(format!("--{part}-message needs a schema, such as that of --{part}-subject")))
+            }
+            (DataFormat::Auto, true) | (DataFormat::Registry, _) => Ok(true),
+            (_, false) => Ok(false),
+            (other, true) => Err(Failure::usage(format!("--{part}-format {} uses no registered schema", other.name()))
+                .next("Pass either the format or the schema.")),
+        }
     }
 }

@@ -4,15 +4,16 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use clap::Args;
-use lab_grader::{Field, Serializer};
+use lab_grader::{Chaos, Field, Serializer};
 
 use crate::{
-    base::failure::Outcome,
+    base::failure::{Failure, Outcome},
     cli::{
         produce::header,
         schemas::{RegistryArgs, SchemaArgs},
     },
     client::records::Encoder,
+    grading::wall_ms,
     registry::{Listener, Registry, client::Client},
     testing::TestCluster,
 };
@@ -50,20 +51,29 @@ pub(super) struct SharedRegistry {
 }
 
 impl InputArgs {
-    /// Returns the key and the value of the records for `topic`, and the registry if there is one.
-    pub(super) fn prepare(&self, topic: &str) -> Outcome<([Field; 2], Option<SharedRegistry>)> {
+    /// Returns `chaos` with the key and the value of its input records, and the registry if there is one.
+    pub(super) fn prepare(&self, chaos: &Chaos) -> Outcome<(Chaos, Option<SharedRegistry>)> {
+        let topic = chaos.input.as_deref().unwrap_or_default();
         let mut registry = None;
-        let [key, value] =
+        let (mut encoders, new_schemas) =
             self.schemas.encoders(topic, || Ok(Some(registry.insert(self.registry()?).client.clone())))?;
         if registry.is_none() && (self.schema_registry || self.schema_registry_url.is_some()) {
             registry = Some(self.registry()?);
         }
 
+        // A template that does not match its schema must not leave that schema registered.
+        let trial = self.with_fields(chaos, encoders.clone());
+        trial.contents(trial.first_number(wall_ms()), wall_ms()).map_err(Failure::usage)?;
+        new_schemas.register(&mut encoders)?;
+        Ok((self.with_fields(chaos, encoders), registry))
+    }
+
+    fn with_fields(&self, chaos: &Chaos, [key, value]: [Option<Encoder>; 2]) -> Chaos {
         let field = |template: &str, encoder: Option<Encoder>| Field {
             template: template.into(),
             serializer: encoder.map(|it| Arc::new(it) as _),
         };
-        Ok(([field(&self.key, key), field(&self.value, value)], registry))
+        Chaos { key: field(&self.key, key), value: field(&self.value, value), ..chaos.clone() }
     }
 
     fn registry(&self) -> Outcome<SharedRegistry> {

@@ -10,10 +10,11 @@ use bytes::Bytes;
 use lab_client::client::Record;
 use lab_common::sorted::SortedSet;
 use lab_protocol::wire::error::ErrorCode;
+use lab_server::metadata::topic_name;
 
 use super::{Input, ProduceArgs, Property, Separator, bytes};
 use crate::{
-    base::failure::Outcome,
+    base::failure::{Failure, Outcome, While},
     cli::print,
     client::{
         admin::{self, Connections, Target},
@@ -41,7 +42,7 @@ pub(super) struct Parser {
 impl Parser {
     pub(super) fn new(args: &ProduceArgs, target: &Target) -> Outcome<Self> {
         let mut registry = None;
-        let encoders = args.schemas.encoders(&args.topic, || {
+        let (encoders, new_schemas) = args.schemas.encoders(&args.topic, || {
             registry = args.registry.client(&args.bootstrap)?;
             Ok(registry.clone())
         })?;
@@ -60,7 +61,26 @@ impl Parser {
         }
 
         let partitions = topic.and_then(Result::ok).map(|it| it.partitions.len());
-        Ok(Self { args: args.clone(), encoders, registry, partitions, printed: SortedSet::new() })
+        let mut parser = Self { args: args.clone(), encoders, registry, partitions, printed: SortedSet::new() };
+
+        // The producer would find these mistakes too, but a registered schema stays.
+        if !new_schemas.is_empty() {
+            check_destination(args, target)?;
+            parser.record_of_options()?;
+            new_schemas.register(&mut parser.encoders)?;
+        }
+        Ok(parser)
+    }
+
+    /// Returns the record that the options describe. It has no value unless `--value` gives one.
+    pub(super) fn record_of_options(&mut self) -> Outcome<Record> {
+        let value = self.args.value.as_ref().map(bytes);
+        let option = match (&value, self.args.tombstone) {
+            (Some(_), _) => "--value",
+            (None, true) => "--tombstone",
+            (None, false) => "--key",
+        };
+        self.record(value).doing(|| option.into())
     }
 
     /// Returns the record of a line, or `None` if the line is valid but stands for nothing that should be sent.
@@ -85,7 +105,7 @@ impl Parser {
     }
 
     /// Returns the record of a plain line, or a tombstone for `None`.
-    pub(super) fn record(&mut self, line: Option<Bytes>) -> Result<Record, String> {
+    fn record(&mut self, line: Option<Bytes>) -> Result<Record, String> {
         let (key, value) = match (&self.args.key_separator, line) {
             (Some(Separator(separator)), Some(line)) => {
                 let at = line.windows(separator.len()).position(|window| window == separator.as_slice());
@@ -133,6 +153,21 @@ impl Parser {
         record.headers.extend(added.headers);
         Record { topic: self.args.topic.to_string(), partition: self.args.partition().or(record.partition), ..record }
     }
+}
+
+/// Fails if the cluster's address or the topic's name is invalid, or if the topic exists and lacks `--partition`.
+fn check_destination(args: &ProduceArgs, target: &Target) -> Outcome {
+    admin::endpoints(&target.bootstrap)?;
+    if let Some(why) = topic_name::invalid(&args.topic) {
+        return Err(Failure::new(format!("the topic name is invalid: {why}")));
+    }
+
+    if let Some(partition) = args.partition()
+        && let Ok(topic) = offsets::topic(&mut Connections::new(target), &args.topic)
+    {
+        offsets::check_partition(&topic, partition)?;
+    }
+    Ok(())
 }
 
 /// Whether the cluster promptly reports that it lacks `topic`, whose name may be mistyped. The producer retries and

@@ -276,6 +276,9 @@ pub(crate) enum Encoder {
 }
 
 impl Encoder {
+    /// The ID of a schema that is tried out before it is registered.
+    pub(crate) const UNREGISTERED: i32 = -1;
+
     /// Whether `bytes` are an encoding of `text`. They can hold more than it shows, such as unknown Protobuf fields.
     pub(super) fn is_encoding(&self, bytes: &[u8], text: &[u8]) -> bool {
         let decoded = match self {
@@ -298,7 +301,10 @@ impl Encoder {
                 return codec.encode(text, notes).map_err(mismatch);
             }
         };
-        let mismatch = |why: &str| format!("does not match schema {id}: {why}");
+        let mismatch = |why: &str| match id {
+            Self::UNREGISTERED => format!("does not match the schema file: {why}"),
+            id => format!("does not match schema {id}: {why}"),
+        };
         let json = str::from_utf8(text).map_err(|_| mismatch("it is not UTF-8 text"))?;
         let encoded = schema.encode_with_notes(id, json, message).map_err(|error| mismatch(&error.to_string()))?;
         notes.extend(encoded.notes);

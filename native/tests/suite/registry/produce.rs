@@ -105,3 +105,39 @@ fn nothing_is_registered_if_an_import_is_missing_circular_or_ambiguous() {
     }
     assert_eq!(project.registry.get("/subjects"), json!([]));
 }
+
+#[test]
+fn nothing_is_registered_if_another_argument_is_wrong() {
+    let project = Project::new(&[
+        ("long.avsc", r#""long""#),
+        ("text.avsc", r#""string""#),
+        ("broken.avsc", r#"{"type":"record"}"#),
+        ("a.proto", r#"syntax = "proto3"; message A {}"#),
+    ]);
+    assert!(project.produce("t --value-schema long.avsc --value 1", "").status.success());
+
+    for (arguments, expected) in [
+        ("u --key-schema long.avsc --value-schema missing.avsc", "missing.avsc"),
+        ("u --key-schema long.avsc --value-schema broken.avsc", "broken.avsc is not valid"),
+        ("u --key-schema long.avsc --value-subject unknown", "cannot get subject unknown"),
+        ("u --key-schema long.avsc --key ana", "--key: the key does not match"),
+        ("u --value-schema long.avsc --value tea", "--value: the value does not match"),
+        ("u --value-schema a.proto --value-message B", "--value-message"),
+        ("a,b --value-schema long.avsc", "topic name is invalid"),
+        ("t --key-schema long.avsc --partition 9", "no partition 9"),
+        ("t --key-schema long.avsc --value-schema text.avsc", "incompatible"),
+    ] {
+        let output = project.produce(arguments, "");
+        assert!(!output.status.success() && stderr(&output).contains(expected), "{arguments}: {output:?}");
+        assert_eq!(project.registry.get("/subjects"), json!(["t-value"]), "{arguments}");
+    }
+
+    let mut chaos = lab(&["chaos", "--input", "u", "--value-schema", "long.avsc", "--value", "tea"]);
+    chaos.args(["--schema-registry-url", &project.registry.url, "--", "true"]).current_dir(project.dir.path());
+    assert_eq!(chaos.output().unwrap().status.code(), Some(2));
+    assert_eq!(project.registry.get("/subjects"), json!(["t-value"]));
+
+    let both = project.produce("t --key-schema text.avsc --key \"k\" --value-schema long.avsc --value 2", "");
+    assert!(both.status.success(), "{both:?}");
+    assert_eq!(project.registry.get("/subjects"), json!(["t-key", "t-value"]));
+}
