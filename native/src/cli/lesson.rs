@@ -10,7 +10,9 @@ mod site;
 
 use std::{
     env,
-    io::{self, ErrorKind},
+    fmt::Display,
+    fs::File,
+    io::{self, ErrorKind, Read},
     path::{Path, PathBuf},
     sync::{Mutex, mpsc},
     thread,
@@ -38,6 +40,8 @@ use crate::{
 
 /// The directory of the built-in lessons in a checkout.
 const SOURCES: &str = "lessons/course";
+/// The size limit of a lesson's text files. Parsed, a short line takes many times its length in memory.
+const MAX_FILE_BYTES: u64 = 1 << 20;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonCommand {
@@ -220,11 +224,16 @@ fn read_exercise(directory: Option<&Path>, lesson: &Lesson) -> Result<Option<Exe
 /// Returns the content of `file` in `directory`, or `None` if it does not exist.
 fn read_optional(directory: &Path, file: &str) -> Result<Option<String>, String> {
     let path = directory.join(file);
-    match std::fs::read_to_string(&path) {
-        Err(error) if error.kind() != ErrorKind::NotFound => {
-            Err(format!("{}:1: {error}; save it as a readable UTF-8 file", path.display()))
+    let unreadable = |error: &dyn Display| format!("{}:1: {error}; save it as a readable UTF-8 file", path.display());
+
+    let mut bytes = Vec::new();
+    match File::open(&path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(unreadable(&error)),
+        Ok(len) if len as u64 > MAX_FILE_BYTES => {
+            Err(format!("{}:1: the file is larger than {} MiB; shorten it", path.display(), MAX_FILE_BYTES >> 20))
         }
-        text => Ok(text.ok()),
+        Ok(_) => String::from_utf8(bytes).map(Some).map_err(|error| unreadable(&error)),
     }
 }
 
@@ -361,6 +370,11 @@ fn with_path(problem: &str, name: &str, directory: &Path) -> String {
 
 /// Reads the lesson in `directory`. If it belongs to a course, that course is loaded too.
 fn open(directory: &Path) -> io::Result<LessonFiles> {
+    // `LessonFiles::open` has no size limit.
+    for file in ["lesson.toml", "en.md", "quiz.toml"] {
+        read_optional(directory, file).map_err(io::Error::other)?;
+    }
+
     if let Some(root) = course::root_of(directory) {
         course::open(&root)?;
     }

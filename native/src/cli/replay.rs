@@ -1,6 +1,11 @@
 //! `replay`: reruns a simulator session or one node's recording, and compares the result.
 
-use std::{path::Path, time::Instant};
+use std::{
+    fs::File,
+    io::{self, Read},
+    path::Path,
+    time::Instant,
+};
 
 use clap::Args;
 use lab_common::printable::printable;
@@ -15,6 +20,9 @@ use super::{
     print, simulate,
 };
 use crate::base::failure::{Failure, Outcome, While};
+
+/// The most bytes that are read as a link, which is more than a valid one has.
+const MAX_LINK_FILE_BYTES: u64 = 4 << 20;
 
 #[derive(Debug, Args)]
 pub(super) struct ReplayArgs {
@@ -33,7 +41,7 @@ pub(super) struct ReplayArgs {
 pub(super) fn run(args: &ReplayArgs) -> Outcome {
     let path = Path::new(&args.what);
     let bytes = if path.exists() {
-        std::fs::read(path).doing(|| format!("cannot read {}", path.display()))?
+        read(path).doing(|| format!("cannot read {}", path.display()))?
     } else if !args.what.contains(['~', '#', '%']) && !args.what.starts_with("1/") {
         return Err(Failure::new(format!("there is no file {}, and it is not a link", printable(&args.what))).next(
             "A link is what the page's Share button copies in the Sandbox; `kafka-lab up --record` writes recordings.",
@@ -49,6 +57,20 @@ pub(super) fn run(args: &ReplayArgs) -> Outcome {
         .next("Replays are deterministic, so either another version of kafka-lab recorded it, or this is a bug.")),
         _ => Ok(()),
     }
+}
+
+/// Reads a whole recording, but only the start of any other file, which may be a log or a device that never ends.
+fn read(path: &Path) -> io::Result<Vec<u8>> {
+    let mut file = File::open(path)?;
+    let mut bytes = Vec::new();
+    (&mut file).take(MAX_LINK_FILE_BYTES + 1).read_to_end(&mut bytes)?;
+
+    if Recording::recognizes(&bytes) {
+        file.read_to_end(&mut bytes)?;
+    } else if bytes.len() as u64 > MAX_LINK_FILE_BYTES {
+        return Err(io::Error::other("it is not a recording, and too long for a link"));
+    }
+    Ok(bytes)
 }
 
 fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {

@@ -30,7 +30,8 @@ pub(super) async fn run(command: &str) -> Result<Bytes, String> {
             return Ok(printed.into());
         }
         let errors = String::from_utf8_lossy(&errors);
-        let cause: String = errors.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(300).collect();
+        let words = Vec::from_iter(errors.split_whitespace().take(300));
+        let cause: String = words.join(" ").chars().take(300).collect();
         let colon = if cause.is_empty() { "" } else { ": " };
         Err(format!("failed ({status}){colon}{cause}"))
     };

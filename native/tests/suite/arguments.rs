@@ -132,3 +132,21 @@ fn the_practice_cluster_is_replaced_only_with_valid_options() {
         assert!(previous.exists(), "{options}");
     }
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_large_file_is_rejected_within_little_memory() {
+    let browser = Browser::dev(&[]);
+    fs::write(browser.dir.path().join("lines"), "a\n".repeat(4 << 20)).unwrap();
+    fs::write(browser.dir.path().join("words"), "a ".repeat(8 << 20)).unwrap();
+
+    for (command, expected) in [
+        ("groups seek g --to-file lines -b $B", "line 1 is not"),
+        ("groups seek g --to-file words -b $B", "line 1 is not"),
+        ("groups seek g --topics t --to-file <(printf 'other 0 1\\nt 0 x') -b $B", "line 2 is not"),
+        ("lesson new large; cp lines large/en.md; kafka-lab lesson check large >&2", "larger than 1 MiB"),
+        ("replay /dev/zero", "too long for a link"),
+    ] {
+        browser.assert_fails(&format!("ulimit -d 131072; kafka-lab {command}"), &[expected]);
+    }
+}

@@ -104,15 +104,26 @@ impl SeekArgs {
 
     /// Plans the offsets in `lines`, whose fields are separated by spaces, tabs or commas.
     fn plan_lines(&self, cluster: &mut Connections, lines: &str) -> Outcome<Plan> {
-        let fields = |line: &str| Vec::from_iter(line.split([' ', '\t', ',']).filter(|it| !it.is_empty())).join(",");
-        let mut rows = Vec::from_iter(lines.trim_start_matches('\u{feff}').lines().map(fields));
-        let is_of = |row: &str, topic: &str| row.split(',').next() == Some(topic);
-        if let Some(topic) = self.topics.iter().find(|topic| !rows.iter().any(|row| is_of(row, topic))) {
+        // One string holds all rows, because a string for each would take many times the size of the file.
+        let mut csv = String::new();
+        let mut missing = BTreeSet::from_iter(self.topics.iter().map(String::as_str));
+        for line in lines.trim_start_matches('\u{feff}').lines() {
+            let mut fields = line.split([' ', '\t', ',']).filter(|it| !it.is_empty());
+            if let Some(topic) = fields.next()
+                && (self.topics.is_empty() || self.topics.iter().any(|it| it == topic))
+            {
+                missing.remove(topic);
+                csv.push_str(topic);
+                csv.extend(fields.flat_map(|field| [",", field]));
+            }
+            // A line that is left out stays blank, so that an error has the line number of the file.
+            csv.push('\n');
+        }
+        if let Some(topic) = missing.first() {
             return Err(Failure::usage(format!("there is no offset to copy for topic {topic}")));
         }
-        rows.retain(|row| self.topics.is_empty() || self.topics.iter().any(|topic| is_of(row, topic)));
 
-        let file = OffsetsFile::parse(rows.join("\n").as_bytes(), Some(&self.group));
+        let file = OffsetsFile::parse(csv.as_bytes(), Some(&self.group));
         reset::plan_restore(cluster, &self.group, &file.doing(|| "cannot read the offsets".into())?)
     }
 }
