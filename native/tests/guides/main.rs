@@ -14,6 +14,7 @@ mod pages;
 mod released;
 #[path = "../support/skip.rs"]
 mod skip;
+mod used;
 
 use std::{
     env,
@@ -46,7 +47,7 @@ fn the_commands_of_every_page_succeed() {
     let mut pages = Vec::new();
     for path in pages::pages_under(&root.join("docs")).into_iter().chain([root.join("README.md")]) {
         let name = path.strip_prefix(root).unwrap().display().to_string();
-        pages.push((blocks(&name, &read(&path)), name));
+        pages.push((used::with_earlier_use(&name, blocks(&name, &read(&path))), name));
     }
     pages.retain(|(blocks, _)| !blocks.is_empty());
     assert!(pages.iter().any(|(_, name)| name == "README.md"), "the README has no commands to run");
