@@ -145,6 +145,7 @@ fn a_large_file_is_rejected_within_little_memory() {
         ("groups seek g --to-file words -b $B", "line 1 is not"),
         ("groups seek g --topics t --to-file <(printf 'other 0 1\\nt 0 x') -b $B", "line 2 is not"),
         ("lesson new large; cp lines large/en.md; kafka-lab lesson check large >&2", "larger than 1 MiB"),
+        ("kafka-topics --list --command-config lines --bootstrap-server $B", "more than 100000 lines"),
         ("replay /dev/zero", "too long for a link"),
     ] {
         browser.assert_fails(&format!("ulimit -d 131072; kafka-lab {command}"), &[expected]);

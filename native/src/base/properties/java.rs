@@ -12,14 +12,18 @@ use lab_common::sorted::SortedSet;
 use thiserror::Error;
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+/// The most lines that are not empty. In memory, an entry takes many times the length of its line.
+const MAX_LINES: usize = 100_000;
 
-/// The reason that a properties file is rejected: it has a malformed Unicode escape, or an unsupported encoding.
+/// The reason that a properties file is rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum SyntaxError {
     #[error("line {0}: \\u must be followed by four hex digits; write a literal backslash as \\\\")]
     UnicodeEscape(usize),
     #[error("the file is encoded as UTF-16 or is not text; save it as UTF-8 or ISO-8859-1")]
     Encoding,
+    #[error("the file has more than {MAX_LINES} lines; check that it is a properties file")]
+    TooLong,
 }
 
 /// One key-value entry of a Java properties file. An entry may span several lines.
@@ -42,6 +46,10 @@ pub(crate) fn load(bytes: &[u8]) -> Result<Vec<(String, String)>, SyntaxError> {
     if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") || bytes.iter().take(2).any(|byte| *byte == 0) {
         return Err(SyntaxError::Encoding);
     }
+    if bytes.split(|byte| matches!(byte, b'\r' | b'\n')).filter(|line| !line.is_empty()).nth(MAX_LINES).is_some() {
+        return Err(SyntaxError::TooLong);
+    }
+
     let entries = entries(bytes);
     match entries.iter().find_map(|entry| entry.malformed) {
         Some(line) => Err(SyntaxError::UnicodeEscape(line)),
