@@ -1,4 +1,4 @@
-"""Run with: kafka-lab dev --port 0 -- pytest test_faults.py"""
+"""Run with `pytest`, or with: kafka-lab dev --port 0 -- pytest test_faults.py"""
 
 import json
 import os
@@ -10,8 +10,6 @@ from typing import Any
 import pytest
 from confluent_kafka import KafkaError, Message, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
-
-CONFIG = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
 
 
 def lab(method: str, path: str, body: dict[str, Any] | None = None) -> Any:
@@ -27,10 +25,10 @@ def lab(method: str, path: str, body: dict[str, Any] | None = None) -> Any:
 
 
 @pytest.fixture
-def topic() -> Iterator[str]:
+def topic(kafka: dict[str, str]) -> Iterator[str]:
     """A new topic with one partition. The test's faults are removed afterwards."""
     name = f"payments-{uuid.uuid4()}"
-    admin = AdminClient(CONFIG)
+    admin = AdminClient(kafka)
     admin.create_topics([NewTopic(name, num_partitions=1)])[name].result(30)
     yield name
     lab("DELETE", "/api/faults")
@@ -44,19 +42,19 @@ def send(producer: Producer, topic: str) -> tuple[KafkaError | None, Message]:
     return reports[0]
 
 
-def test_the_producer_retries_a_retriable_error(topic: str) -> None:
+def test_the_producer_retries_a_retriable_error(kafka: dict[str, str], topic: str) -> None:
     lab("POST", "/api/faults", {"api": "Produce", "topic": topic, "count": 2, "error": "NOT_ENOUGH_REPLICAS"})
 
-    error, message = send(Producer(CONFIG), topic)
+    error, message = send(Producer(kafka), topic)
 
     assert (error, message.offset()) == (None, 0)
     assert [fault["fired"] for fault in lab("GET", "/api/faults")] == [2]
 
 
-def test_only_the_delivery_report_shows_a_permanent_error(topic: str) -> None:
+def test_only_the_delivery_report_shows_a_permanent_error(kafka: dict[str, str], topic: str) -> None:
     lab("POST", "/api/faults", {"api": "Produce", "topic": topic, "error": "TOPIC_AUTHORIZATION_FAILED"})
 
     # Neither produce() nor flush() raises an exception.
-    error, _ = send(Producer(CONFIG), topic)
+    error, _ = send(Producer(kafka), topic)
 
     assert error is not None and error.code() == KafkaError.TOPIC_AUTHORIZATION_FAILED

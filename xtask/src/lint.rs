@@ -19,13 +19,14 @@ use crate::{
 const STARTERS: &str = "lessons/challenges";
 const POSTGRES_EXAMPLE: &str = "examples/postgres-sink";
 /// The files and directories that are linted.
-const LINTED: [&str; 9] = [
+const LINTED: [&str; 10] = [
     STARTERS,
     POSTGRES_EXAMPLE,
     "xtask/peers/registry",
     "xtask/challenges",
     "xtask/lint",
     "examples/node",
+    "examples/python/conftest.py",
     "examples/python/test_faults.py",
     "native/tests/browser/incident.js",
     "native/tests/browser/wired.js",
