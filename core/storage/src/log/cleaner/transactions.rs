@@ -67,8 +67,12 @@ impl CleanedTransactions {
     }
 
     fn advance_to(&mut self, offset: i64) {
+        // A marker may be in a hole, and the producer's later transactions must not be removed with the aborted one.
+        self.aborted.retain(|_, (aborted, _)| aborted.last_offset >= offset);
         while let Some(begun) = self.ahead.pop_front_if(|aborted| aborted.first_offset <= offset) {
-            self.aborted.entry(begun.producer_id).or_insert((begun, false));
+            if begun.last_offset >= offset {
+                self.aborted.entry(begun.producer_id).or_insert((begun, false));
+            }
         }
     }
 }
