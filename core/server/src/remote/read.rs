@@ -16,6 +16,7 @@ use super::{
     cache::{Access, BLOCK_BYTES, ObjectCache, Stop},
     segment::Object,
 };
+use crate::replica::refill::empty_batch;
 
 /// The most that one read returns, unless its first batch is larger.
 const READ_MAX_BYTES: usize = 4 * BLOCK_BYTES as usize;
@@ -75,7 +76,9 @@ impl<'a> Reader<'a> {
         }
         let local = self.tier.log.read_batches(disk, offset, 1).map_err(|error| Stop::Corrupt(error.to_string()))?;
         let Some(batch) = local.into_iter().find(|batch| batch.header.last_offset() < demand.offsets.end) else {
-            return Ok(RemoteRecords::default());
+            let lost = demand.offsets.start..offset.min(demand.offsets.end);
+            let bytes = if lost.is_empty() { Bytes::new() } else { empty_batch(self.tier.log, lost) };
+            return Ok(RemoteRecords { bytes, ..RemoteRecords::default() });
         };
         let aborted = self.tier.log.aborted_between(offset, batch.header.next_offset());
         Ok(RemoteRecords { bytes: batch.bytes.clone(), batches: vec![batch], aborted })

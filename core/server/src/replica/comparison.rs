@@ -71,7 +71,10 @@ impl Partition {
     /// Whether replica `id` has records that this leader will fetch, and so must not truncate them.
     pub(super) fn will_fetch_from(&self, id: NodeId) -> bool {
         let end = self.comparison.as_ref().and_then(|it| *it.heard.get(&id)?);
-        end.is_some_and(|end| self.is_continued_by(end))
+        // The coordinators load a partition only when it begins to serve, so holes at its end are filled before that.
+        let records_end = self.log.start_of_holes_before(self.log.log_end_offset());
+        let may_fill = |(_, offset): LogEnd| records_end < offset.min(self.log.log_end_offset());
+        end.is_some_and(|end| self.is_continued_by(end) || may_fill(end))
     }
 
     /// Whether a log with this `end` may continue this one. The fetch from it shows whether they have diverged.
@@ -230,6 +233,10 @@ impl ReplicaManager {
         let absent = partition.unheard();
         let stays_open = !absent.is_empty() && partition.comparison.as_ref().is_some_and(|it| it.may_reopen);
         let has_lost = partition.doubt == Some(Doubt::Known);
+        if let Some(comparison) = &mut partition.comparison {
+            // A replica that could not fill a hole must not be kept waiting.
+            comparison.heard.values_mut().for_each(|end| *end = None);
+        }
         if stays_open {
             partition.log.set_lost_end(ctx.disk, has_lost);
         } else {
@@ -260,6 +267,11 @@ impl ReplicaManager {
         // The high watermark must keep waiting for a follower that the controller may have added to the ISR.
         if partition.leadership().is_some_and(|leadership| leadership.pending.is_none()) {
             partition.role = Role::Follower;
+            if self.refills.contains_key(&key)
+                && let Some(comparison) = &mut partition.comparison
+            {
+                comparison.deadline = ctx.now.mono.plus_ms(WAIT_MS);
+            }
             self.touch(ctx, key);
         }
     }

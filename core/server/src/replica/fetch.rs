@@ -37,7 +37,7 @@ use super::{
     manager::{CompletedResponse, ReplicaManager},
     partition::Partition,
     purgatory::ParkedFetch,
-    refill::hole_at,
+    refill::{empty_batch, hole_at},
     session::{CaughtUp, Requester, SessionContext},
 };
 use crate::metadata::image::MetadataImage;
@@ -348,6 +348,11 @@ impl ReplicaManager {
         if planned.fetch_offset >= end || (limit == 0 && !min_one) || self.should_leader_throttle(partition, plan) {
             let is_level = planned.fetch_offset >= end && self.may_become_idle(partition, plan.replica);
             return Ok(PartitionRead { data, bytes: 0, urgent: false, is_level, position, remote: None });
+        }
+        if plan.replica.is_none() && partition.log.start_of_holes_before(end) <= planned.fetch_offset {
+            data.records = Records::Bytes(empty_batch(&partition.log, planned.fetch_offset..end));
+            let bytes = data.records.len();
+            return Ok(PartitionRead { data, bytes, urgent: true, is_level: false, position, remote: None });
         }
         // Kafka's `LogSegment.read` throws on a negative limit.
         let limit = usize::try_from(limit).map_err(|_| ErrorCode::UnknownServerError)?;

@@ -6,9 +6,10 @@
 
 use std::ops::Range;
 
+use bytes::Bytes;
 use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::{
-    batch::{Batch, batches},
+    batch::{Batch, BatchBuilder, BatchHeader, NO_TIMESTAMP, batches, emptied},
     error::ErrorCode,
     fetch::{
         FetchPartition, FetchRequest, FetchResponse, FetchTopic, FetchableTopicResponse, PartitionData, ReplicaState,
@@ -201,6 +202,18 @@ pub(super) fn hole_at(log: &Log, offset: i64) -> Option<SnapshotId> {
     let epoch = log.epochs().epoch_at(offset)?;
     let (_, epoch_end) = log.end_offset_for_epoch(epoch)?;
     Some(SnapshotId { end_offset: hole.end.min(epoch_end), epoch })
+}
+
+/// Returns a batch without records that takes a consumer past the lost `offsets` of `log`, when no record follows them
+/// yet. The consumer would otherwise never reach the end. Compaction leaves such batches too (`Cleaner.cleanInto`).
+pub(crate) fn empty_batch(log: &Log, offsets: Range<i64>) -> Bytes {
+    let last_offset_delta = i32::try_from(offsets.end - 1 - offsets.start).unwrap_or(i32::MAX);
+    let epoch = log.epochs().epoch_at(offsets.start + i64::from(last_offset_delta)).unwrap_or(-1);
+    let mut model = BatchBuilder::new().at(offsets.start, epoch);
+    model.push(NO_TIMESTAMP, None, None, &[]);
+
+    let header = BatchHeader::parse(&model.build()).expect("it was just built");
+    emptied(&BatchHeader { last_offset_delta, ..header })
 }
 
 /// Reads the first local records from `offset` on. The response's log start offset and high watermark bound the range

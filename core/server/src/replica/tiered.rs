@@ -15,7 +15,7 @@ use lab_runtime::{
 };
 use lab_storage::{
     disk::DiskResult,
-    log::{RetentionResult, TimestampOffset},
+    log::{ClosedSegment, RetentionResult, TimestampOffset},
 };
 
 pub(super) use self::status::Problems;
@@ -176,6 +176,11 @@ impl ReplicaManager {
                 continue;
             }
             let closed = partition.log.segment_to_copy(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms);
+            // The other replicas delete what has been copied, so they must first have had the chance to fill its holes.
+            let registration = &partition.registration;
+            let may_be_filled = self.refills.contains_key(&key) || registration.isr.len() < registration.replicas.len();
+            let has_hole = |it: &ClosedSegment| partition.log.holes().any(|hole| hole.contains(&it.end_offset));
+            let closed = closed.filter(|closed| !(may_be_filled && has_hole(closed)));
             // The record of a new copy would be lost when the missing part of the list returns.
             if let Some(closed) = closed.filter(|_| tier.unlisted().is_none()) {
                 partition.last_copy = ctx.now.mono;

@@ -39,12 +39,18 @@ impl Log {
     /// marker listed in `aborted-checkpoint`. A listed marker that compaction has since removed causes one needless
     /// rebuild.
     pub(super) fn first_incomplete_txn_index(&self, disk: &dyn Disk) -> Option<i64> {
-        let bytes = disk.read(&self.aborted_checkpoint()).ok()?;
-        let markers = std::str::from_utf8(&bytes).ok()?.lines().filter_map(|line| line.parse().ok());
-        markers.filter(|marker| (self.log_start_offset..self.log_end_offset()).contains(marker)).find_map(|marker| {
-            let segment = &self.segments[self.segment_at(marker)];
-            segment.aborted.ending_from(marker).is_empty().then_some(segment.base_offset)
-        })
+        self.unindexed_aborts(disk).first().map(|marker| self.segments[self.segment_at(*marker)].base_offset)
+    }
+
+    /// Returns the offsets of the abort markers that `aborted-checkpoint` lists, and the transaction indexes lack.
+    pub(super) fn unindexed_aborts(&self, disk: &dyn Disk) -> Vec<i64> {
+        let bytes = disk.read(&self.aborted_checkpoint()).unwrap_or_default();
+        let markers = std::str::from_utf8(&bytes).unwrap_or_default().lines().filter_map(|line| line.parse().ok());
+        let is_unindexed = |marker: &i64| {
+            (self.log_start_offset..self.log_end_offset()).contains(marker)
+                && self.segments[self.segment_at(*marker)].aborted.ending_from(*marker).is_empty()
+        };
+        markers.filter(is_unindexed).collect()
     }
 
     pub(super) fn aborted_checkpoint(&self) -> String {

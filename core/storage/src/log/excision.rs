@@ -10,7 +10,7 @@ use lab_protocol::wire::batch::{BatchHeader, HEADER_LEN};
 use super::{
     aborted::AbortedTxns,
     epoch_cache::EpochCache,
-    files, holes,
+    files, holes, marker,
     salvage::Removal,
     scan::{LARGE_WINDOW, Scan, ScanError},
     segment::Segment,
@@ -29,8 +29,18 @@ const MIN_PIECE_BYTES: u64 = 256 << 10;
 struct Piece {
     bytes: Range<u64>,
     first: BatchHeader,
-    /// Whether the file is wrong even if it begins with this piece: in its name, or in the leader epoch of `first`.
+    /// Whether the file is wrong even if it begins with this piece: in its name, or in the batch `first`.
     is_rewritten: bool,
+    /// Whether `first` is a damaged transaction marker.
+    is_restored: bool,
+}
+
+/// A batch whose checksum is right, or a transaction marker that [`marker::restore`] makes so.
+#[derive(Clone, Copy)]
+pub(super) struct Intact {
+    position: u64,
+    header: BatchHeader,
+    is_restored: bool,
 }
 
 pub(super) struct Excision {
@@ -43,6 +53,8 @@ pub(super) struct Excision {
     epoch: i32,
     /// The offsets of the batches that are taken out.
     pub damaged: Vec<Range<i64>>,
+    /// The offsets of the markers that are restored.
+    pub restored: Vec<i64>,
     pub cut_bytes: u64,
     pub removal: Removal,
 }
@@ -71,6 +83,7 @@ impl Excision {
             next_offset: 0,
             epoch: -1,
             damaged: Vec::new(),
+            restored: Vec::new(),
             cut_bytes: 0,
             removal: Removal::new(disk, dir, None),
         };
@@ -81,7 +94,7 @@ impl Excision {
                 Successor { offset: bases.get(at + 1).copied(), epoch: epochs.last_epoch().unwrap_or(i32::MAX) };
             if let Some(next) = successor.offset {
                 let first = with_log_file(disk, dir, next, |disk, segment| IntactBatches::new(segment, 0).next(disk))?;
-                successor.epoch = first.map_or(successor.epoch, |(_, header)| header.partition_leader_epoch);
+                successor.epoch = first.map_or(successor.epoch, |it| it.header.partition_leader_epoch);
             }
             with_log_file(disk, dir, base, |disk, segment| plan.add(disk, segment, successor, epochs, known_end))?;
         }
@@ -105,15 +118,20 @@ impl Excision {
 
         let mut batches = IntactBatches::new(segment, 0);
         let mut upcoming = batches.next(disk)?;
-        while let Some((position, mut header)) = upcoming {
+        while let Some(Intact { position, mut header, mut is_restored }) = upcoming {
             upcoming = batches.next(disk)?;
-            let successor = upcoming.map_or(next_segment, |(_, it)| Successor {
-                offset: Some(it.base_offset),
-                epoch: it.partition_leader_epoch,
+            let successor = upcoming.map_or(next_segment, |it| Successor {
+                offset: Some(it.header.base_offset),
+                epoch: it.header.partition_leader_epoch,
             });
-            let corrected = self.corrected_epoch(&header, successor, epochs).filter(|_| !is_overlapped);
             let is_after_damage = position > kept_to;
-            is_moving |= is_after_damage || corrected.is_some();
+            if !is_overlapped && !is_after_damage && self.is_misplaced_marker(&header, successor, known_end) {
+                header.base_offset = self.next_offset;
+                is_restored = true;
+            }
+            let corrected = self.corrected_epoch(&header, successor, epochs).filter(|_| !is_overlapped);
+            let is_changed = is_restored || corrected.is_some();
+            is_moving |= is_after_damage || is_changed;
 
             // A piece must not take the place of a later segment, nor join two histories.
             let is_taken = is_moving && next_segment.offset.is_some_and(|next| header.next_offset() > next);
@@ -126,19 +144,23 @@ impl Excision {
             if is_after_damage {
                 self.note_damage(position - kept_to, header.base_offset);
             }
+            if is_restored {
+                self.restored.push(header.base_offset);
+            }
             header.partition_leader_epoch = corrected.unwrap_or(header.partition_leader_epoch);
             kept_to = position + header.total_len() as u64;
             self.next_offset = header.next_offset();
             self.epoch = header.partition_leader_epoch;
 
             let continues =
-                |piece: &Piece| !is_after_damage && corrected.is_none() && position - piece.bytes.start < piece_bytes;
+                |piece: &Piece| !is_after_damage && !is_changed && position - piece.bytes.start < piece_bytes;
             match pieces.last_mut().filter(|piece| !is_moving || continues(piece)) {
                 Some(piece) => piece.bytes.end = kept_to,
                 None => pieces.push(Piece {
                     bytes: position..kept_to,
                     first: header,
-                    is_rewritten: corrected.is_some() || is_overlapped,
+                    is_rewritten: is_changed || is_overlapped,
+                    is_restored,
                 }),
             }
         }
@@ -170,6 +192,14 @@ impl Excision {
             None => header.base_offset > self.next_offset && known_end == Some(end_without_gap),
         };
         has_jumped || header.base_offset < self.next_offset
+    }
+
+    /// Whether a batch is a transaction marker with a wrong offset, and the next offset is free for it.
+    fn is_misplaced_marker(&self, header: &BatchHeader, successor: Successor, known_end: Option<i64>) -> bool {
+        header.is_control()
+            && header.total_len() == marker::LEN
+            && successor.offset.or(known_end) > Some(self.next_offset)
+            && self.has_wrong_offset(header, successor, known_end)
     }
 
     /// Returns the right leader epoch of a batch, if its neighbours and the listed `epochs` all contradict its own. The
@@ -208,6 +238,12 @@ impl Excision {
             let base = piece.first.base_offset;
             let len = (piece.bytes.end - piece.bytes.start) as usize;
             let mut bytes = disk.read_at(segment.file, piece.bytes.start, len)?.to_vec();
+            if piece.is_restored
+                && let Some(restored) = marker::restore(&bytes)
+            {
+                self.removal.keep_damaged(disk, segment, piece.bytes.start, &bytes[..marker::LEN])?;
+                bytes[..marker::LEN].copy_from_slice(&restored.bytes);
+            }
             bytes[..HEADER_LEN].copy_from_slice(&piece.first.encode());
             let path = files::path(&self.dir, base, files::LOG);
             disposal::destroy(disk, Target::Content { path: &path, new: &bytes }, Evidence::Duplicate)?;
@@ -243,7 +279,7 @@ fn with_log_file<T>(
     result
 }
 
-/// Reads the batches of a segment whose checksums are right, also those behind a damaged one.
+/// Reads the [`Intact`] batches of a segment, also those behind a damaged one.
 pub(super) struct IntactBatches<'a> {
     segment: &'a Segment,
     scan: Scan,
@@ -254,14 +290,19 @@ impl<'a> IntactBatches<'a> {
         Self { segment, scan: Scan::new(segment.file, position, segment.size, LARGE_WINDOW) }
     }
 
-    /// Returns the byte position and the header of the next one.
-    pub(super) fn next(&mut self, disk: &dyn Disk) -> DiskResult<Option<(u64, BatchHeader)>> {
+    pub(super) fn next(&mut self, disk: &dyn Disk) -> DiskResult<Option<Intact>> {
         loop {
             let position = self.scan.position();
             match self.scan.batch(disk) {
                 Ok(None) => return Ok(None),
-                Ok(Some((_, batch))) if batch.check_crc().is_ok() => return Ok(Some((position, batch.header))),
+                Ok(Some((_, batch))) if batch.check_crc().is_ok() => {
+                    return Ok(Some(Intact { position, header: batch.header, is_restored: false }));
+                }
                 Ok(Some(_)) | Err(ScanError::Batch(_)) => {
+                    if let Some(restored) = marker::restore(&disk.read_at(self.segment.file, position, marker::LEN)?) {
+                        *self = Self::new(self.segment, position + marker::LEN as u64);
+                        return Ok(Some(Intact { position, header: restored.header, is_restored: true }));
+                    }
                     *self = Self::new(self.segment, self.segment.next_header(disk, position + 1)?);
                 }
                 Err(ScanError::Disk(error)) => return Err(error),

@@ -1,6 +1,6 @@
 //! Segment file names, defined once for all code that creates, finds, renames or removes them (`LogFileUtils`).
 
-use super::{checkpoint::LOG_START_OFFSET, cleaner::swap, unflushed::Unflushed};
+use super::{aborted::AbortedTxn, checkpoint::LOG_START_OFFSET, cleaner::swap, unflushed::Unflushed};
 use crate::{
     disk::{Disk, DiskError, DiskResult},
     disposal::{Evidence, Target, destroy, remove_file},
@@ -118,6 +118,10 @@ pub(super) struct Listing {
     pub deleted: Vec<i64>,
     /// The base offsets of the other segments of which only an index was left.
     pub orphans: Vec<i64>,
+    /// The entries of those segments' transaction indexes, whose records may be in earlier segments.
+    pub orphaned_aborts: Vec<AbortedTxn>,
+    /// The offset of the newest producer snapshot.
+    pub last_snapshot: Option<i64>,
     pub unflushed: Unflushed,
 }
 
@@ -136,7 +140,11 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Listing> {
         deleted.extend(parse(name).map(|(base, _)| base));
     }
     let mut orphans = Vec::new();
+    let mut orphaned_aborts = Vec::new();
     for name in left_over {
+        if name.ends_with(ABORTED) && disk.repairs_logs() {
+            orphaned_aborts.extend(AbortedTxn::decode_all(&disk.read(&format!("{dir}/{name}")).unwrap_or_default()));
+        }
         orphans.extend(parse(name).map(|(base, _)| base).filter(|base| !deleted.contains(base)));
         remove_file(disk, &format!("{dir}/{name}"))?;
     }
@@ -148,6 +156,8 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Listing> {
         has_holes: names.iter().any(|name| name == HOLES),
         deleted,
         orphans,
+        orphaned_aborts,
+        last_snapshot: names.iter().filter_map(|name| name.strip_suffix(".snapshot")?.parse().ok()).max(),
         unflushed: Unflushed::among(&names),
     })
 }

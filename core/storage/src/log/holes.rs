@@ -1,6 +1,7 @@
-//! The holes of a log: ranges of offsets whose records it has lost, although it has later ones. Kafka does not track them.
+//! The holes of a log: ranges of offsets whose records it has lost. Kafka does not track them.
 //!
 //! A hole always lies between two segments, so filling it only appends to a file, and needs no more space than was lost.
+//! The later segment may be empty, so that a log whose last records are lost still ends where it did.
 //! Compaction leaves such gaps too, so the file `lost-offsets` lists the holes, as one line `START END` for each.
 
 use std::ops::Range;
@@ -13,7 +14,7 @@ use crate::{
     disposal::{Evidence, remove_file, write_file},
 };
 
-/// The end of the range that stands for records which were lost from the end of the log.
+/// The end of the range that stands for records which were lost from the end of the log, and left no hole.
 const UNKNOWN_END: i64 = i64::MAX;
 
 /// Returns the ranges in the file of the log in `dir`. A damaged line costs only the chance to fill its hole.
@@ -33,7 +34,7 @@ pub(super) fn write(disk: &mut dyn Disk, dir: &str, holes: &[Range<i64>]) -> Dis
 }
 
 impl Log {
-    /// Returns the ranges of offsets whose records this log has lost, although it has later ones, in order.
+    /// Returns the ranges of offsets whose records this log has lost, in order.
     pub fn holes(&self) -> impl Iterator<Item = Range<i64>> {
         self.holes.iter().map(|hole| hole.start.max(self.log_start_offset)..hole.end).filter(|hole| !hole.is_empty())
     }
@@ -47,14 +48,17 @@ impl Log {
             self.holes.sort_by_key(|hole| hole.start);
             self.save_holes(disk);
         }
-
-        // A consumer could never reach the end of a log that ends with a hole.
-        let end = self.start_of_holes_before(self.log_end_offset());
-        if end < self.log_end_offset() {
-            self.truncate_with(disk, end, Some(Evidence::NoRecords))?;
-            self.set_lost_end(disk, true);
-        }
         Ok(gaps)
+    }
+
+    /// Returns where the local holes begin that reach `offset`, or else `offset`.
+    pub fn start_of_holes_before(&self, mut offset: i64) -> i64 {
+        for hole in self.holes.iter().rev().filter(|hole| hole.end > self.local_log_start_offset()) {
+            if hole.start < offset && offset <= hole.end {
+                offset = hole.start.max(self.log_start_offset).min(offset);
+            }
+        }
+        offset
     }
 
     /// Whether the log is known to have had later records, and has not grown since.
@@ -138,7 +142,14 @@ impl Log {
             is_too_far || (it.size > 0 && it.size + batch.bytes.len() as u64 > self.config.segment_bytes.into())
         };
         if follows_hole || self.segments[..count].last().is_none_or(is_full) {
-            self.segments.insert(count, Segment::create(disk, &self.dir, header.base_offset)?);
+            let mut segment = Segment::create(disk, &self.dir, header.base_offset)?;
+            // The earlier segment lists the abort markers in the hole, and a consumer must not be told of one twice.
+            if let Some(earlier) = self.segments[..count].last_mut() {
+                let base = header.base_offset;
+                segment.aborted.replace_from(disk, base, earlier.aborted.ending_from(base))?;
+                earlier.aborted.replace_from(disk, base, &[])?;
+            }
+            self.segments.insert(count, segment);
             count += 1;
         }
 
@@ -197,16 +208,6 @@ impl Log {
         if self.holes != listed {
             self.save_holes(disk);
         }
-    }
-
-    /// Returns where the local holes begin that reach `offset`, or else `offset`.
-    pub(super) fn start_of_holes_before(&self, mut offset: i64) -> i64 {
-        for hole in self.holes.iter().rev().filter(|hole| hole.end > self.local_log_start_offset()) {
-            if hole.start < offset && offset <= hole.end {
-                offset = hole.start.max(self.log_start_offset).min(offset);
-            }
-        }
-        offset
     }
 
     /// Drops the holes that have left the log together with their segments.

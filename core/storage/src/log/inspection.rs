@@ -1,7 +1,8 @@
 //! Opens a partition's log on a disk with safeguards, and finds out what it has lost.
 //!
 //! Kafka serves a damaged batch after a clean shutdown, and truncates the log there after a crash. Here it becomes a
-//! hole, and costs no other batch. An interrupted write is no damage, and recovery ends the log there, as in Kafka.
+//! hole, and costs no other batch and no offset. An interrupted write is no damage, and recovery ends the log there,
+//! as in Kafka.
 
 use std::ops::Range;
 
@@ -9,7 +10,7 @@ use super::{
     config::LogConfig,
     epoch_cache::EpochCache,
     excision::Excision,
-    files,
+    files::{self, Listing},
     partition_log::Log,
     recovery::{OpenFrom, Recovery},
 };
@@ -66,7 +67,7 @@ impl Inspection {
         self.stops_at_damage = disk.repairs_logs();
         let (log, recovery) = match self.attempt(disk, dir, config.clone(), from, budget) {
             Err(DiskError::Damaged(why)) if self.stops_at_damage && self.listed_epochs.is_some() => {
-                let stray = self.excise(disk, dir, &why)?;
+                let (stray, reason) = self.excise(disk, dir, why)?;
                 let (log, mut recovery) = match self.attempt(disk, dir, config, from, &mut second_budget) {
                     Err(DiskError::Damaged(why)) if self.lacks_space => {
                         return Err(DiskError::Damaged(lack_of_space(&why)));
@@ -76,7 +77,7 @@ impl Inspection {
 
                 if stray.is_some() {
                     recovery.set_aside = stray;
-                    recovery.reason = Some(self.damaged.first().map_or(why, describe_damage));
+                    recovery.reason = Some(reason);
                     recovery.is_corrupt = true;
                 }
                 (log, recovery)
@@ -140,11 +141,12 @@ impl Inspection {
         is_wrong.then(|| "its last batch does not match its checkpoints".into())
     }
 
-    /// Takes the damaged batches out of the closed log. Returns where they were set aside.
-    fn excise(&mut self, disk: &mut dyn Disk, dir: &str, why: &str) -> DiskResult<Option<String>> {
+    /// Takes the damaged batches out of the closed log. Returns where they were set aside, and the reason.
+    fn excise(&mut self, disk: &mut dyn Disk, dir: &str, why: String) -> DiskResult<(Option<String>, String)> {
         let mut epochs = self.listed_epochs.clone().expect("the first attempt has read them");
         let mut excision = Excision::plan(disk, dir, &epochs, self.known_end)?;
         self.damaged.clone_from(&excision.damaged);
+        self.damaged.extend(excision.restored.iter().map(|offset| *offset..offset + 1));
 
         let entries = epochs.entries().to_vec();
         let restored = if entries.is_empty() { remove_file(disk, epochs.path()) } else { epochs.store(disk, entries) };
@@ -152,23 +154,42 @@ impl Inspection {
             Ok(()) => {
                 self.stops_at_damage = false;
                 self.size = self.size.map(|size| size.saturating_sub(excision.cut_bytes));
-                self.losses.extend(self.damaged.iter().map(describe_damage));
+                self.losses.extend(excision.damaged.iter().map(describe_damage));
             }
             Err(DiskError::Full) => {
                 self.lacks_space = true;
-                self.losses.push(lack_of_space(why));
+                self.losses.push(lack_of_space(&why));
             }
             Err(error) => return Err(error),
         }
-        Ok(excision.removal.stray)
+
+        let reason = match (excision.damaged.first(), excision.restored.first()) {
+            (Some(offsets), _) => describe_damage(offsets),
+            (None, Some(offset)) => {
+                format!("the transaction marker at offset {offset} is damaged, and is written again")
+            }
+            (None, None) => why,
+        };
+        Ok((excision.removal.stray, reason))
     }
 
-    /// Declares those gaps of `log` to be holes that compaction does not explain.
-    pub(super) fn find_holes(&mut self, disk: &mut dyn Disk, log: &mut Log) -> DiskResult<()> {
+    /// Returns the offset at which `log` ended at its clean shutdown, if it now ends earlier.
+    ///
+    /// A clean shutdown leaves its last producer snapshot there. The checkpoints alone would also be ahead of an older
+    /// copy of the whole log, whose leader epochs are wrong for the missing offsets.
+    pub(super) fn lost_end(&self, log: &Log, listing: &Listing, from: &OpenFrom) -> Option<i64> {
+        let end = log.log_end_offset();
+        let is_short = from.clean_shutdown && self.known_end > Some(end);
+        listing.last_snapshot.filter(|offset| is_short && *offset > end)
+    }
+
+    /// Declares those gaps of `log` to be holes that compaction does not explain. Its records end at `lost_from`.
+    pub(super) fn find_holes(&mut self, disk: &mut dyn Disk, log: &mut Log, lost_from: i64) -> DiskResult<()> {
         let has_shrunk = self.has_shrunk(log);
         let was_filled = |gap: &Range<i64>| self.known_offsets.iter().any(|it| gap.contains(it));
         // After a crash, the log's size is unknown, and a compaction may have been in progress.
         let is_lost = |gap: &Range<i64>| match self.size {
+            _ if gap.end > lost_from => true,
             Some(_) if has_shrunk => was_filled(gap) || gap.end > self.cleaned_to,
             // An older copy of a compacted segment can have any size. With the same size, its index may be the older
             // file instead, but the cleaner never removes the last batch of its range (`Cleaner.cleanInto`).

@@ -3,7 +3,7 @@
 use lab_protocol::wire::batch::{Batch, BatchBuilder, ControlType};
 
 use super::{
-    AbortedTxn, Inspection, Log, LogConfig, OpenFrom, files,
+    AbortedTxn, Inspection, Log, LogConfig, OpenFrom, files, marker,
     salvage_tests::{DIR, TOPIC, batch, config},
 };
 use crate::{
@@ -91,6 +91,7 @@ fn a_flipped_bit_anywhere_costs_at_most_its_batch_until_the_hole_is_filled() {
             let is_kept = (12..16).contains(&(at % len));
             assert_eq!(found, Vec::from_iter((0..9).filter(|offset| is_kept || *offset != damaged)), "{case}");
             assert_eq!(losses.is_empty(), is_kept, "{case}: {losses:?}");
+            assert!(log.log_end_offset() == 9 || !is_clean, "{case}");
 
             log.fill_hole(&mut disk, damaged, &batches[damaged as usize..]).unwrap();
             log.close(&mut disk).unwrap();
@@ -155,6 +156,8 @@ fn a_hole_outlasts_a_restart_and_takes_only_batches_of_its_own_history() {
     let (mut log, losses) = open(&mut disk, false);
     assert_eq!((holes(&log), losses), (vec![(3, 4), (5, 6)], vec![]));
     log.truncate_to(&mut disk, 6).unwrap();
+    assert_eq!((holes(&log), log.log_end_offset()), (vec![(3, 4), (5, 6)], 6));
+    log.truncate_to(&mut disk, 5).unwrap();
     assert_eq!((holes(&log), log.log_end_offset()), (vec![(3, 4)], 5));
 }
 
@@ -180,7 +183,7 @@ fn a_damaged_batch_or_marker_changes_the_outcome_of_no_transaction() {
     let intact = transactional();
     let (batches, aborted) = contents(&intact);
     assert_eq!(aborted.iter().map(|txn| (txn.first_offset, txn.last_offset)).collect::<Vec<_>>(), [(0, 4), (7, 8)]);
-    for offset in 0..8 {
+    for offset in 0..9 {
         for is_clean in [true, false] {
             let mut disk = intact.clone();
             let at = offset % 3 * batches[0].bytes.len() + 65;
@@ -192,6 +195,87 @@ fn a_damaged_batch_or_marker_changes_the_outcome_of_no_transaction() {
             assert_eq!((&log.aborted_between(0, 9), holes(&log)), (&aborted, vec![]), "offset {offset}");
         }
     }
+}
+
+#[test]
+fn a_marker_with_any_changed_byte_is_restored_even_without_a_snapshot() {
+    let mut intact = transactional();
+    let (batches, aborted) = contents(&intact);
+    // A wrong leader epoch stays if its neighbours allow it.
+    let without_epochs =
+        |batches: &[Batch]| Vec::from_iter(batches.iter().map(|it| (it.header.base_offset, it.bytes.slice(16..))));
+    for (path, _) in intact.image().iter().filter(|(path, _)| path.ends_with(".snapshot")) {
+        intact.damage(path, None);
+    }
+
+    // These are in the middle of a segment, at its start, and at the end of the log.
+    for offset in [4, 6, 8] {
+        for at in 0..marker::LEN {
+            for (bits, is_clean) in [(1, true), (0xff, false)] {
+                let mut disk = intact.clone();
+                let path = files::path(DIR, offset as i64 / 3 * 3, files::LOG);
+                flip(&mut disk, &path, offset % 3 * marker::LEN + at, bits);
+
+                let (log, losses) = open(&mut disk, is_clean);
+                let case = format!("byte {at} at offset {offset}, clean: {is_clean}, losses: {losses:?}");
+                assert_eq!(without_epochs(&all(&log, &disk)), without_epochs(&batches), "{case}");
+                assert_eq!(log.aborted_between(0, 9), aborted, "{case}");
+                assert_eq!((log.last_stable_offset(9), losses.len()), (9, 0), "{case}");
+            }
+        }
+    }
+}
+
+#[test]
+fn after_a_clean_shutdown_a_lost_end_keeps_its_offsets_and_its_outcomes() {
+    let intact = transactional();
+    let (batches, aborted) = contents(&intact);
+    let path = files::path(DIR, 6, files::LOG);
+    let bytes = intact.read(&path).unwrap();
+    for kept in (0..bytes.len()).step_by(13).map(Some).chain([None]) {
+        let mut disk = intact.clone();
+        disk.damage(&path, kept.map(|len| &bytes[..len]));
+        let first_lost = 6 + kept.unwrap_or(0) / marker::LEN;
+
+        // The second start follows a crash.
+        open(&mut disk, true).0.close_files(&mut disk);
+        let (mut log, _) = open(&mut disk, false);
+        assert_eq!(holes(&log), [(first_lost as i64, 9)], "{kept:?} bytes");
+        assert_eq!((&log.aborted_between(0, 9), log.last_stable_offset(9)), (&aborted, 9), "{kept:?} bytes");
+
+        log.fill_hole(&mut disk, first_lost as i64, &batches[first_lost..]).unwrap();
+        assert_eq!((&all(&log, &disk), &log.aborted_between(0, 9)), (&batches, &aborted), "{kept:?} bytes");
+    }
+}
+
+#[test]
+fn emptied_segments_keep_their_offsets() {
+    for (is_clean, end) in [(true, 9), (false, 6)] {
+        let mut disk = plain();
+        for base_offset in [0, 3, 6] {
+            disk.damage(&files::path(DIR, base_offset, files::LOG), Some(&[]));
+        }
+        let (log, _) = open(&mut disk, is_clean);
+        assert_eq!((log.log_end_offset(), log.start_of_holes_before(end)), (end, 0));
+    }
+}
+
+#[test]
+fn a_transaction_whose_outcome_is_lost_with_the_end_of_the_log_is_not_taken_for_committed() {
+    let mut disk = transactional();
+    remove_with_all_files(&mut disk, 3);
+    remove_with_all_files(&mut disk, 6);
+
+    let (log, _) = open(&mut disk, true);
+    assert_eq!((log.log_end_offset(), log.last_stable_offset(9)), (9, 0));
+}
+
+#[test]
+fn a_checkpoint_alone_adds_no_offsets() {
+    let mut disk = written(config(), (0..5).map(batch));
+    let (log, losses) = open(&mut disk, true);
+    assert_eq!((log.log_end_offset(), holes(&log)), (5, vec![]));
+    assert_eq!(losses, ["it ends at offset 5, but its checkpoints show 9"]);
 }
 
 #[test]

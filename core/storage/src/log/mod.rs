@@ -36,6 +36,7 @@ mod audit;
 mod copy;
 mod excision;
 mod inspection;
+mod marker;
 mod read;
 mod recovery;
 mod retention;

@@ -9,13 +9,14 @@ use lab_common::{bug, id::Uuid};
 use lab_protocol::wire::batch::{BatchHeader, HEADER_LEN};
 
 use super::{
+    aborted::AbortedTxn,
     config::LogConfig,
     epoch_cache::{EpochCache, first_offset},
     excision::IntactBatches,
     files::{self, Listing},
     inspection::{Inspection, may_have_lost_power},
     partition_log::Log,
-    producer_state::ProducerStates,
+    producer_state::{ProducerStates, snapshot_path, snapshots},
     salvage::Removal,
     scan::{SMALL_WINDOW, Scan, ScanError},
     segment::Segment,
@@ -176,6 +177,12 @@ impl Log {
             }
         }
 
+        let inspection = inspection.filter(|_| disk.repairs_logs());
+        let lost_from = self.log_end_offset();
+        if let Some(end) = inspection.as_ref().and_then(|it| it.lost_end(self, listing, from)) {
+            self.continue_at(disk, end)?;
+        }
+
         let end = self.log_end_offset();
         // The leader epochs of a tiered log begin at its log start offset, and are newer than the checkpoint.
         let first = self.segments[0].base_offset;
@@ -200,13 +207,13 @@ impl Log {
             self.restore_holes(disk);
         }
         let mut gap_end = None;
-        if let Some(inspection) = inspection.filter(|_| disk.repairs_logs()) {
+        if let Some(inspection) = inspection {
             inspection.known_offsets.extend(&recovery.known_offsets);
-            inspection.find_holes(disk, self)?;
+            inspection.find_holes(disk, self, lost_from)?;
+            self.keep_outcomes(disk, &listing.orphaned_aborts, lost_from)?;
             gap_end = inspection.suspect_gap_end(self).filter(|_| !disk.may_have_lost_writes(self.active().file));
         }
 
-        let end = self.log_end_offset();
         self.recover_producers(disk, bases, if from.clean_shutdown { end } else { self.recovery_point }, gap_end)?;
         recovery.log_end_offset = end;
         Ok(recovery)
@@ -221,6 +228,37 @@ impl Log {
             disk.set_modified_ms(segment.file, ms);
         }
         self.segments.insert(0, segment);
+        Ok(())
+    }
+
+    /// Starts an empty segment at `end`, because the records before it are missing. New records must not take their
+    /// offsets, which consumers have passed and other replicas still hold.
+    fn continue_at(&mut self, disk: &mut dyn Disk, end: i64) -> DiskResult<()> {
+        // A full disk must not prevent the log from opening, and the next start rebuilds unfinished indexes.
+        let _ = self.active_mut().seal(disk);
+        self.active_mut().tail.clear();
+        self.segments.push(Segment::create(disk, &self.dir, end)?);
+        Ok(())
+    }
+
+    /// Keeps the transactions aborted whose markers are in holes. The snapshot behind a hole shows only that they have
+    /// ended, which without an index entry means that they are committed. The log's records end at `lost_from`.
+    fn keep_outcomes(&mut self, disk: &mut dyn Disk, orphaned: &[AbortedTxn], lost_from: i64) -> DiskResult<()> {
+        for txn in orphaned {
+            let at = self.segment_at(txn.last_offset);
+            let is_in_hole = self.holes().any(|hole| hole.contains(&txn.last_offset));
+            if is_in_hole && self.segments[at].aborted.ending_from(txn.last_offset).is_empty() {
+                self.segments[at].aborted.push(disk, *txn);
+            }
+        }
+
+        // If an entry is lost too, the transactions that reach into the missing end stay open, as they do in Kafka.
+        let end = self.log_end_offset();
+        if lost_from < end && self.unindexed_aborts(disk).iter().any(|marker| *marker >= lost_from) {
+            for offset in snapshots(disk, &self.dir)?.into_iter().filter(|offset| *offset > lost_from) {
+                remove_file(disk, &snapshot_path(&self.dir, offset))?;
+            }
+        }
         Ok(())
     }
 

@@ -124,12 +124,23 @@ impl Removal {
                 let bytes = disk.read_at(segment.file, from, PIECE_BYTES.min((end - from) as usize))?;
                 // A preallocated segment ends with zeros.
                 if bytes.iter().any(|byte| *byte != 0) {
-                    self.keep(disk, &bytes, &format!("{:020}.{from}.damaged", segment.base_offset))?;
+                    self.keep_damaged(disk, segment, from, &bytes)?;
                 }
             }
             position = end;
         }
         Ok(())
+    }
+
+    /// Sets aside a copy of the damaged `bytes`, which are at `position` in `segment`.
+    pub(super) fn keep_damaged(
+        &mut self,
+        disk: &mut dyn Disk,
+        segment: &Segment,
+        position: u64,
+        bytes: &[u8],
+    ) -> DiskResult<()> {
+        self.keep(disk, bytes, &format!("{:020}.{position}.damaged", segment.base_offset))
     }
 
     fn keep(&mut self, disk: &mut dyn Disk, bytes: &[u8], name: &str) -> DiskResult<()> {

@@ -46,7 +46,8 @@ impl Log {
             // The producer state at `offset` is not on this disk, so a tiered log starts over from remote storage.
             return self.remove_all(disk, offset.min(self.log_start_offset), removal);
         }
-        let offset = self.start_of_holes_before(offset);
+        // A hole must end at a segment.
+        let offset = self.holes().find(|hole| hole.contains(&offset)).map_or(offset, |hole| hole.start);
         // This needs space, so it comes first: a full disk then leaves the log unchanged.
         removal.prepare_tail(disk, &self.segments[self.segment_at(offset)], offset)?;
 

@@ -44,6 +44,21 @@ fn a_damaged_leader_serves_the_rest_until_a_stale_replica_fills_its_holes() {
 }
 
 #[test]
+fn a_damaged_last_batch_keeps_its_offset_and_a_consumer_still_reaches_the_end() {
+    let home = Home::new(super::damage::COMBINED);
+    let _cluster = home.up();
+    home.create("t", 1);
+    produce(&home, &["one", "two", "three"]);
+    home.run("stop 1");
+
+    home.flip(&segment(1, 2), "three");
+    home.run("start 1 --wait");
+    home.await_records("t", "one\ntwo\n");
+    produce(&home, &["four"]);
+    assert_eq!(home.run("tool kafka-get-offsets --topic t").trim(), "t:0:4");
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn a_segment_that_is_emptied_after_a_kill_costs_no_later_one() {
     let home = Home::new(super::damage::COMBINED);
