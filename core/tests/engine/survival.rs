@@ -1,6 +1,7 @@
 //! Every kind of damage to every file and directory of a small stopped cluster (`lab_sim::sim::survival`).
 
 use lab_common::id::NodeId;
+use lab_runtime::view::Action;
 use lab_sim::sim::{
     Scenario, World, read_action,
     survival::{self, Conditions},
@@ -17,6 +18,9 @@ const ONE_NODE: &str = "brokers=1,controllers=1,rf=1,offsets.topic.replication.f
 const TWO_BROKERS: &str = "brokers=2,controllers=1,rf=2,offsets.topic.replication.factor=2";
 const TIERED: &str = "remote-storage=1,remote.storage.enable=true,local.retention.bytes=1";
 
+/// A trial with writes lasts long enough for the cleaner to compact `__consumer_offsets`.
+const NO_CLEANER: &str = "log.cleaner.backoff.ms=3600000";
+
 fn act_on(world: &mut World, line: &str, nodes: &[NodeId]) {
     for node in nodes {
         world.act(&read_action(&line.replace("ID", &node.to_string())).unwrap()).unwrap();
@@ -25,7 +29,7 @@ fn act_on(world: &mut World, line: &str, nodes: &[NodeId]) {
 }
 
 fn produce(world: &mut World) {
-    let load = |records_per_second| lab_runtime::view::Action::Load {
+    let load = |records_per_second| Action::Load {
         producer: None,
         topic: "orders".into(),
         records_per_second,
@@ -39,11 +43,14 @@ fn produce(world: &mut World) {
     world.run_for(12_000);
 }
 
-/// Returns a cluster with records from before and after a backup. The `stale` brokers have missed the later ones.
 /// `DAMAGE_SEED` selects other bits, second damages and orders of the brokers.
+fn seed() -> u64 {
+    std::env::var("DAMAGE_SEED").map_or(1, |seed| seed.parse().unwrap())
+}
+
+/// Returns a cluster with records from before and after a backup. The `stale` brokers have missed the later ones.
 fn written(options: &str, stale: &[NodeId]) -> World {
-    let seed = std::env::var("DAMAGE_SEED").map_or(1, |seed| seed.parse().unwrap());
-    let mut world = World::new(Scenario::parse(&format!("{CLUSTER},{options}")).unwrap(), seed);
+    let mut world = World::new(Scenario::parse(&format!("{CLUSTER},{options}")).unwrap(), seed());
     let Scenario { brokers, controllers, .. } = world.scenario().clone();
     let all = [&controllers[..], &brokers].concat();
     produce(&mut world);
@@ -68,6 +75,27 @@ fn search_records(options: &str, stale: &[NodeId], conditions: Conditions) {
     for is_crash in [false, true] {
         search_in(world.clone(), Conditions { is_crash, only_records: true, ..conditions }, 30);
     }
+}
+
+/// Returns a cluster whose log has `count` transactions, of which every second is aborted. Some span two segments.
+fn transacted(options: &str, count: usize) -> World {
+    let producer = "P1.transactional.id=shop,P1.transaction=100,P1.aborts=2,internal.segment.bytes=250";
+    let coordinator = "transaction.state.log.num.partitions=1,transaction.state.log.min.isr=1";
+    let scenario = Scenario::parse(&format!("{CLUSTER},{options},{producer},{coordinator},{NO_CLEANER}")).unwrap();
+    let mut world = World::new(scenario, seed());
+    world.run_for(15_000);
+    for number in 0..count {
+        let value = number.to_string();
+        world
+            .act(&Action::Produce { producer: None, topic: "orders".into(), partition: None, key: None, value })
+            .unwrap();
+        world.run_for(3000);
+    }
+
+    let headline = world.view().headline();
+    let orders = headline.iter().find(|it| it.partition.name.topic == "orders").unwrap();
+    assert_eq!(orders.high_watermark, 2 * count as i64);
+    world
 }
 
 fn search_in(world: World, conditions: Conditions, least_trials: usize) {
@@ -159,6 +187,44 @@ fn two_damaged_files_beside_a_stale_replica() {
 fn two_damaged_files_of_a_compacted_topic_and_a_stopped_broker() {
     let conditions = Conditions { has_second_damage: true, has_late_broker: true, ..Conditions::default() };
     search_records(&format!("{TWO_BROKERS},cleanup.policy=compact,min.compaction.lag.ms=86400000"), &[], conditions);
+}
+
+const WRITES: Conditions = Conditions {
+    is_crash: false,
+    has_late_broker: false,
+    has_second_damage: false,
+    only_records: true,
+    has_writes: true,
+};
+
+#[test]
+fn writes_after_a_last_commit_or_abort_marker_on_one_node() {
+    for count in [3, 4, 5] {
+        let world = transacted(&format!("{ONE_NODE},transaction.state.log.replication.factor=1"), count);
+        for is_crash in [false, true] {
+            search_in(world.clone(), Conditions { is_crash, ..WRITES }, 15);
+        }
+    }
+}
+
+#[test]
+fn transactions_before_a_late_broker_starts() {
+    let world = transacted(&format!("{TWO_BROKERS},transaction.state.log.replication.factor=2"), 4);
+    search_in(world, Conditions { has_late_broker: true, ..WRITES }, 30);
+}
+
+#[test]
+fn writes_before_a_late_broker_starts() {
+    search_records(&format!("{TWO_BROKERS},{NO_CLEANER}"), &[], Conditions { has_late_broker: true, ..WRITES });
+}
+
+#[test]
+fn writes_to_a_tiered_topic_before_a_late_broker_starts() {
+    search_in(
+        written(&format!("{TWO_BROKERS},{TIERED},{NO_CLEANER}"), &[]),
+        Conditions { has_late_broker: true, ..WRITES },
+        30,
+    );
 }
 
 /// `testdata/sim/safeguards.txt` follows the error's other remedies.

@@ -51,13 +51,21 @@ impl Fuzz {
             is_crash: self.rng.u8(..4) == 0,
             has_late_broker: self.rng.u8(..4) == 0,
             has_second_damage: self.rng.u8(..3) == 0,
-            only_records: false,
+            ..Conditions::default()
         };
         let mut stopped = Stopped::after(&mut self.world, conditions);
         stopped.excuse(&mut self.world, &removed);
         self.faults += 1;
         while self.world.halted().is_none() {
             let damage = Damage::random(&self.world, &self.servers(), &mut self.rng);
+            // A copy of the world gets the writes. It is kept only if the run's link has to show them.
+            let mut written = self.world.clone();
+            let result = stopped.trial_with_writes(&mut written, &damage, &mut self.rng.clone()).unwrap_or(Ok(()));
+            if result.is_err() || written.halted().is_some() {
+                self.world = written;
+                return result;
+            }
+
             if let Some(result) = stopped.trial(&mut self.world, &damage, &mut self.rng) {
                 return result;
             }

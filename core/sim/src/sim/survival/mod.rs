@@ -7,18 +7,24 @@
 //!    second in-sync replica, only an error that keeps a node or replica down excuses it.
 //! 4. The cluster recovers or says why not: after damage to one path, and whenever it recovers without safeguards.
 //! 5. In a [`search`], nothing stays set aside of a partition with a second in-sync replica once it serves all its records.
+//! 6. After a clean stop and damage to one segment, new writes take no committed offset, a finished transaction keeps its
+//!    outcome, and the records of a second in-sync replica are served. After any other damage, a `read_committed`
+//!    consumer meets none of those faults unless it does without safeguards.
 //!
 //! A trial damages one or two paths, and starts the cluster. One broker may follow much later. Damage to one path is then
-//! undone, for another start. [`search`] tries every path, and the fuzzer random ones.
+//! undone, for another start. In another kind of trial, producers write instead (`writes.rs`). [`search`] tries every
+//! path, and the fuzzer random ones.
 //!
 //! In a scripted test, the action is `change-path ID PATH CHANGE`, with `remove`, `empty`, `cut`, `flip`, `backup`,
 //! `older` or `undo`. Damage turns the other checkers off, because they assume intact batches. The command `trial` runs a
 //! whole trial of such an action.
 
+mod reading;
 mod records;
 mod restart;
+mod writes;
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::{BTreeMap, BTreeSet};
 
 use lab_common::{
     id::{NodeId, TopicPartition},
@@ -29,8 +35,9 @@ use lab_storage::disposal::STRAY_SUFFIX;
 
 pub(super) use self::records::{Records, partly_removed};
 use self::{
+    reading::Reading,
     records::Record,
-    restart::{Messages, have_markers, servers, start, stop},
+    restart::{Messages, have_markers, servers, start, stop, without_safeguards},
 };
 use super::{World, check::Exemption, paths::ROOT, print_action};
 
@@ -54,6 +61,8 @@ pub struct Conditions {
     pub has_second_damage: bool,
     /// Whether the first path is always a broker's segment, or a directory with segments.
     pub only_records: bool,
+    /// Whether a [`search`] runs the trials with writes instead of the others.
+    pub has_writes: bool,
 }
 
 /// Stops the cluster of `world`, and runs a trial for each kind of damage to each of its files and directories. Returns
@@ -61,6 +70,7 @@ pub struct Conditions {
 pub fn search(mut world: World, conditions: Conditions) -> (usize, Vec<String>) {
     let stopped = Stopped { has_every_record: true, ..Stopped::after(&mut world, conditions) };
     let mut rng = fastrand::Rng::with_seed(world.seed());
+    let trial = if conditions.has_writes { Stopped::trial_with_writes } else { Stopped::trial };
     let mut trials = 0;
     let mut violations = Vec::new();
     for node in servers(&world) {
@@ -75,7 +85,7 @@ pub fn search(mut world: World, conditions: Conditions) -> (usize, Vec<String>) 
                 // Each trial draws another position for its damage.
                 world.fault_rng.u8(..);
                 let damage = Damage { node, path: path.clone(), change };
-                if let Some(result) = stopped.trial(&mut world.without_history(), &damage, &mut rng) {
+                if let Some(result) = trial(&stopped, &mut world.without_history(), &damage, &mut rng) {
                     trials += 1;
                     violations.extend(result.err());
                 }
@@ -145,6 +155,9 @@ fn holds_records(path: &str) -> bool {
 pub(super) struct Stopped {
     conditions: Conditions,
     committed: Records,
+    readings: BTreeMap<TopicPartition, Reading>,
+    /// The partitions that allow an unclean election.
+    unclean: BTreeSet<TopicPartition>,
     has_dynamic_quorum: bool,
     /// Whether the files and their backups hold only those records, and none that was deleted or never committed.
     has_every_record: bool,
@@ -159,12 +172,16 @@ impl Stopped {
         let mut stopped = Self {
             conditions,
             committed: records::committed(world),
+            readings: reading::read_all(world),
+            unclean: BTreeSet::new(),
             has_dynamic_quorum: world.quorum_leader().is_some_and(|(_, raft)| raft.kraft_version() > 0),
             has_every_record: false,
             redundant: BTreeSet::new(),
         };
         for partition in world.view().headline().into_iter().map(|it| it.partition) {
-            if partition.isr.len() > 1 && !partition.allows_unclean_election {
+            if partition.allows_unclean_election {
+                stopped.unclean.insert(partition.name);
+            } else if partition.isr.len() > 1 {
                 stopped.redundant.insert(partition.name);
             }
         }
@@ -192,17 +209,8 @@ impl Stopped {
         damage: &Damage,
         rng: &mut fastrand::Rng,
     ) -> Option<Result<(), String>> {
+        let cause = self.inflict(world, damage, rng)?;
         let mut brokers = world.scenario.brokers.clone();
-        let mut cause = damage.apply(world)?;
-        while self.conditions.has_second_damage && world.halted().is_none() {
-            if let Some(second) = Damage::random(world, &brokers, rng).apply(world) {
-                cause += &format!(" and {second}");
-                break;
-            }
-        }
-        world.set_tracing(false);
-        world.nodes.iter_mut().for_each(|node| node.out.set_noting(true));
-
         let first = random::index(rng, brokers.len());
         brokers.rotate_left(first);
         let mut messages = Messages::default();
@@ -220,6 +228,22 @@ impl Stopped {
         Some(result.map_err(|violation| format!("{violation}, after {cause} was undone")))
     }
 
+    /// Applies `damage`, and the second one if there is any. Returns them as text, or `None` if it changes nothing.
+    fn inflict(&self, world: &mut World, damage: &Damage, rng: &mut fastrand::Rng) -> Option<String> {
+        let brokers = world.scenario.brokers.clone();
+        let mut cause = damage.apply(world)?;
+        while self.conditions.has_second_damage && world.halted().is_none() {
+            if let Some(second) = Damage::random(world, &brokers, rng).apply(world) {
+                cause += &format!(" and {second}");
+                break;
+            }
+        }
+
+        world.set_tracing(false);
+        world.nodes.iter_mut().for_each(|node| node.out.set_noting(true));
+        Some(cause)
+    }
+
     /// Starts the controllers and then the `brokers` in their order, and checks the invariants.
     fn restart(
         &self,
@@ -229,11 +253,10 @@ impl Stopped {
         is_clean: bool,
     ) -> Result<(), String> {
         let intact = records::stored(world);
-        let mut unguarded = world.without_history();
-        Arc::make_mut(&mut unguarded.scenario).has_safeguards = false;
+        let unguarded = without_safeguards(world);
         *messages = Messages { named: std::mem::take(&mut messages.named), ..Messages::default() };
 
-        let punctual = brokers.len() - usize::from(self.conditions.has_late_broker && brokers.len() > 1);
+        let punctual = self.punctual(brokers);
         let mut problem = None;
         for count in punctual..=brokers.len() {
             problem = start(world, &brokers[..count], messages);
@@ -266,6 +289,11 @@ impl Stopped {
             self.check_leftovers(world)?;
         }
         problem.filter(|_| !messages.is_refused).map_or(Ok(()), |problem| Err(format!("{RECOVERS}: {problem}")))
+    }
+
+    /// Returns how many of the `brokers` start together.
+    fn punctual(&self, brokers: &[NodeId]) -> usize {
+        brokers.len() - usize::from(self.conditions.has_late_broker && brokers.len() > 1)
     }
 
     /// Checks that `world` does no worse than the run without safeguards, which `run_baseline` returns with its problem.

@@ -62,7 +62,7 @@ pub(in crate::sim) fn partly_removed(world: &World) -> Records {
 }
 
 /// Returns the online replica of partition `name` on broker `id`, and its disk.
-fn replica<'a>(world: &'a World, name: &TopicPartition, id: NodeId) -> Option<(&'a Partition, &'a MemDisk)> {
+pub(super) fn replica<'a>(world: &'a World, name: &TopicPartition, id: NodeId) -> Option<(&'a Partition, &'a MemDisk)> {
     let node = world.nodes.iter().find(|node| node.id == id)?;
     let Some(Process::Broker(broker)) = &node.process else { return None };
     let replica = broker.replicas().partitions().find(|it| it.offline.is_none() && it.name == *name)?;
@@ -125,7 +125,7 @@ fn intact_batches(file: &Bytes) -> Vec<Batch> {
 }
 
 /// Returns the records of `batch`, without markers and tombstones, which expire.
-fn of_batch(batch: &Batch) -> Vec<Record> {
+pub(super) fn of_batch(batch: &Batch) -> Vec<Record> {
     let mut records = Vec::new();
     for record in batch.records().map_while(Result::ok).filter(|_| !batch.header.is_control()) {
         let Some(value) = &record.value else { continue };

@@ -1,6 +1,6 @@
 //! Stops and starts the cluster of a trial, and collects what its nodes report.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
@@ -39,6 +39,13 @@ pub(super) struct Messages {
 
 pub(super) fn servers(world: &World) -> Vec<NodeId> {
     [&world.scenario.controllers[..], &world.scenario.brokers].concat()
+}
+
+/// Returns a copy of the stopped `world` whose nodes will start as Kafka's do.
+pub(super) fn without_safeguards(world: &World) -> World {
+    let mut unguarded = world.without_history();
+    Arc::make_mut(&mut unguarded.scenario).has_safeguards = false;
+    unguarded
 }
 
 fn is_running(world: &World, id: NodeId) -> bool {
