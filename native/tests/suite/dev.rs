@@ -61,7 +61,7 @@ fn all_topics_exist_when_it_is_ready() {
 fn a_new_group_waits_briefly_for_its_members_metadata() {
     let tmp = tempfile::tempdir().unwrap();
     let script = r#""$LAB" tool kafka-configs --describe --all --entity-type brokers --entity-name 1"#;
-    let output = dev(tmp.path(), &["--", "sh", "-c", script]).output().unwrap();
+    let output = dev(tmp.path(), &["--port", "0", "--", "sh", "-c", script]).output().unwrap();
     assert!(lab::stdout(&output).contains(" group.initial.rebalance.delay.ms=100 "), "{}", stderr(&output));
 }
 
