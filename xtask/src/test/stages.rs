@@ -107,6 +107,10 @@ fn left_to_full(count: usize, checks: &str) -> Option<Skip> {
 
 /// Runs the in-process tests: the unit tests of all packages, and the integration tests of core and lessons.
 pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
+    // First, because `clippy` will lock their build directory. Waiting for it would put all background work before the
+    // real clusters, which leave the cores idle.
+    let skips = test_tasks(sh)?;
+
     let mut names = Vec::new();
     for package in checkout::entries("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
         names.extend(integration_tests(sh, &package)?);
@@ -117,20 +121,25 @@ pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     let left_out = has_cargo_test(sh).then_some((timing::LEFT_OUT_PACKAGE, "kafka-lab"));
     timed(cargo::test_checked(sh)).arg("--lib").args(test_flags(&names)).envs(left_out).run()?;
     cargo::test_checked(sh).arg("--doc").run()?;
-    // Test the tasks alone, as they were built: with other packages their dependencies would get different features
-    // and be recompiled.
-    let tasks = cmd!(sh, "cargo test --package xtask --package xtask-page").quiet();
+    Ok(skips)
+}
+
+/// Runs the unit tests of the tasks alone, as they were built. With other packages, their dependencies would get different
+/// features and be recompiled.
+fn test_tasks(sh: &Shell) -> Result<Vec<Skip>> {
     let mut skips = Vec::new();
-    if is_full(sh) {
-        cmd!(sh, "cargo test --package xtask-bench --package xtask-conformance --package xtask-site").quiet().run()?;
-    } else {
-        skips.push(Skip::left_to_full("the unit tests of the comparisons, the benchmarks and the site"));
-    }
+    let tasks = cmd!(sh, "cargo test --package xtask --package xtask-page").quiet();
     if which("git").is_none() {
         tasks.args(["--", "--skip", GIT_TEST]).run()?;
         skips.push(Skip::unavailable(GIT_TEST, "git"));
     } else {
         tasks.run()?;
+    }
+
+    if is_full(sh) {
+        cmd!(sh, "cargo test --package xtask-bench --package xtask-conformance --package xtask-site").quiet().run()?;
+    } else {
+        skips.push(Skip::left_to_full("the unit tests of the comparisons, the benchmarks and the site"));
     }
     Ok(skips)
 }
