@@ -39,7 +39,7 @@ const DISK_WORKERS_SEED: u64 = 1_000_000;
 /// The seeds from which `swarm --fresh` chooses its first. They are above those of the test stage.
 const FRESH_SEEDS: std::ops::Range<u64> = 2_000_000..1_000_000_000;
 
-/// The file that lists every seed that has ever failed.
+/// The file that lists every seed that is known to have failed.
 const FAILED_SEEDS: &str = "xtask/failed-seeds.txt";
 
 /// The number of seeds in a campaign, unless `--seeds` or `--fresh` is given.

@@ -30,7 +30,7 @@ use crate::{
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const STORED: &str = "JSON.parse(localStorage['kafka-lab.learner'])";
 
-/// What the learner's actions must have stored.
+/// The fields of the saved progress that the recorded actions must fill.
 const EXPECTED_PROGRESS: &[&str] = &[
     "places.keys.tries",
     "sitting.held_answer",

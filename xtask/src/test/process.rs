@@ -37,7 +37,7 @@ const OUTPUT_LIMIT: Duration = Duration::from_secs(2);
 /// This program's path, which is read once, because the system reports another one after a rebuild.
 static XTASK: LazyLock<PathBuf> = LazyLock::new(|| env::current_exe().unwrap_or_else(|_| "xtask".into()));
 
-/// What a stage did.
+/// The result of a stage, with its times and skipped checks.
 pub(super) struct Finished {
     /// The user and system time of all its processes. Only Linux reports it.
     pub cpu: Option<Duration>,

@@ -1,4 +1,4 @@
-//! What a `read_committed` consumer gets from a partition's leader, and how damage has changed that.
+//! Compares the records that a `read_committed` consumer reads from a partition's leader before and after damage.
 
 use std::collections::{BTreeMap, BTreeSet};
 
