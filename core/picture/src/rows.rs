@@ -92,7 +92,7 @@ pub struct Log {
     pub tiles: Vec<Tile>,
     pub pins: Vec<Pin>,
     pub stamps: Vec<Stamp>,
-    /// Whether the row names its pins. Of several replicas, the first does.
+    /// Whether the row names its pins. Of several replicas, the leader does.
     pub has_flags: bool,
     /// Whether the row numbers its columns. Of several rows with the same columns, the last does.
     pub has_offsets: bool,
@@ -294,7 +294,9 @@ pub struct Note {
     pub at: Time,
     /// The record that it points to or, on a shelf, the index of the tile.
     pub offset: Option<i64>,
-    /// The card that it points to, or the partition or member of a group.
+    /// The last of several records or tiles that it points to.
+    pub last_offset: Option<i64>,
+    /// The card that it points to, or the partition or member of a group. Several are separated by spaces.
     pub item: Option<String>,
     /// Whether it is shown now. Otherwise it only reserves its space.
     pub is_due: bool,
@@ -331,6 +333,14 @@ impl fmt::Display for Tile {
     }
 }
 
+impl Log {
+    /// Removes the labels of the pins that are true only of a leader, for a row that is not one.
+    pub fn unlabel_leaders_pins(&mut self) {
+        let is_leaders = |pin: &&mut Pin| ["high-watermark", "last-stable-offset", "log-end"].contains(&pin.part);
+        self.pins.iter_mut().filter(is_leaders).for_each(|pin| pin.text.clear());
+    }
+}
+
 impl Body {
     /// Returns the cards of a row of cards or of nodes.
     pub fn cards(&self) -> Vec<&Card> {
@@ -352,7 +362,8 @@ impl Row {
         match &self.body {
             Body::Log(log) => {
                 let tiles = log.tiles.iter().map(|tile| format!("Offset {}: {tile}", tile.offset));
-                let pins = log.pins.iter().filter(|_| log.has_flags).map(|pin| pin.text.clone());
+                let pins =
+                    log.pins.iter().filter(|pin| log.has_flags && !pin.text.is_empty()).map(|pin| pin.text.clone());
                 let stamps = log.stamps.iter().map(|it| format!("Offsets {} to {}: {}", it.first, it.last, it.text));
                 tiles.chain(pins).chain(stamps).collect()
             }

@@ -49,6 +49,8 @@ pub struct Plan {
     /// Whether the course has introduced offsets by this lesson. Before that, logs do not number their records.
     pub(super) has_offsets: bool,
     pub(super) cast: Cast,
+    /// Whether the ending has an actor to the left of the rows, and to their right.
+    pub(super) sides: [bool; 2],
     /// The mistakes in the step's declaration that only a run can show.
     pub problems: Vec<String>,
 }
@@ -156,6 +158,7 @@ impl Plan {
             rows: Vec::new(),
             has_offsets,
             cast: Cast::default(),
+            sides: [false; 2],
             problems: Vec::new(),
         };
 
@@ -292,8 +295,12 @@ impl Plan {
             at = event.at.max(self.opening.view.at);
             offset = event.field("offset").as_int();
         }
+        let mut last_offset = None;
         if let Some(expr) = &callout.offset {
-            offset = expr.eval(&variables.scope(evidence)).map_err(|error| error.to_string())?.as_int();
+            [offset, last_offset] = match expr.eval(&variables.scope(evidence)).map_err(|error| error.to_string())? {
+                Value::List(ends) => [ends.first(), ends.last()].map(|end| end.and_then(Value::as_int)),
+                single => [single.as_int(), None],
+            };
         }
         let text = Captions::of(lesson, self.opening.step).first("callout", &callout.name);
         if !variables.knows(text) {
@@ -314,6 +321,7 @@ impl Plan {
             tone: callout.tone,
             at,
             offset,
+            last_offset,
             item,
             is_due: false,
         });
@@ -374,7 +382,8 @@ impl Plan {
         let mut offsets: Vec<i64> =
             events.flat_map(|it| [it.field("offset"), it.field("last")]).filter_map(|it| it.as_int()).collect();
         let rows = self.rows.iter().filter(|row| row.columns.as_ref().is_some_and(|(of, _)| of == partition));
-        offsets.extend(rows.flat_map(|row| &row.notes).filter_map(|note| note.offset));
+        offsets
+            .extend(rows.flat_map(|row| &row.notes).flat_map(|note| note.offset.into_iter().chain(note.last_offset)));
         let end = draw::leader_log(ending.evidence.view(), partition).map_or(0, |log| log.log_end_offset);
         let first = offsets.iter().min().copied().unwrap_or((end - CONTEXT_COLUMNS).max(0));
         let last = offsets.iter().max().copied().unwrap_or(end - 1);

@@ -1,5 +1,5 @@
-//! Plans the picture of a prediction that has not started. It is derived from the premise alone, because a slot, wire,
-//! scale or gap that is made for the ending would give the answer away.
+//! Plans the picture of a prediction that has not started. It has the layout of the result, but draws only what the
+//! premise has, because a slot, wire or scale that is made for the ending would give the answer away.
 
 use super::{MAX_COLUMNS, Plan, Take, draw, picture::Axis, plan::Source};
 use crate::Lesson;
@@ -23,11 +23,23 @@ impl Take {
             row.notes.retain(|note| note.number.is_none());
         }
         plan.leave_one_slot();
+        plan.align_with(&self.plan);
         plan
     }
 }
 
 impl Plan {
+    /// Begins each log at the same column as the `result` does, if that shows the premise's newest records too.
+    fn align_with(&mut self, result: &Self) {
+        for row in &mut self.rows {
+            let later = result.rows.iter().find(|it| it.id == row.id).and_then(|it| it.columns.as_ref());
+            let (Some((_, axis)), Some((_, later))) = (&mut row.columns, later) else { continue };
+            if (axis.end - MAX_COLUMNS..axis.end).contains(&later.first) {
+                *axis = Axis { first: later.first, subject: axis.subject.max(later.first), end: axis.end };
+            }
+        }
+    }
+
     /// Ends each log whose newest record is drawn with one empty slot, whether or not records will come.
     fn leave_one_slot(&mut self) {
         let view = &self.opening.view;

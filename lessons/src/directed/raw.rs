@@ -20,6 +20,7 @@ pub(crate) struct RawCallout {
     #[serde(default)]
     pub last: bool,
     /// The record that it points to, if that is not the event's `offset`. On a shelf, it is the index of a tile.
+    /// A list such as `[2, 4]` puts a bracket on the records from the first to the last.
     /// Without one, a bad result points to the first `bad` tile, and any other callout to the last tile.
     pub offset: Option<Text>,
     /// A condition on the step's ending, without which the callout is left out.

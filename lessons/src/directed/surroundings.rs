@@ -14,31 +14,32 @@ use lab_runtime::{
 
 use super::{
     Captions, Plan,
-    cast::{Exchange, Holder, Role},
+    cast::{Exchange, Role},
     draw::capitalized,
     marks,
-    picture::{Body, Party, Picture, Tone},
+    picture::{Body, Party, Picture, Row, Tone},
     places::{self, CONTROLLER},
-    plan::Source,
     wiring,
 };
-use crate::Lesson;
+use crate::{Lesson, Progress};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Surroundings {
-    /// The parts in the line above the rows, which also takes a countdown. Scenes and traffic have no such line.
+    /// The parts beside the rows, or else in the line above them, which also takes a countdown. Scenes and traffic have
+    /// no such line.
     pub actors: Option<Vec<Actor>>,
     pub links: Vec<Link>,
-    /// Whether the step's rows can have wires beside them, at any of its moments.
-    pub has_gutter: bool,
+    /// Whether the step needs room to the left of its rows, and to their right, at any of its moments.
+    pub sides: [bool; 2],
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Actor {
     pub party: Party,
     pub place: Place,
-    /// Whether it stands on the left, because its wires run there.
     pub is_left: bool,
+    /// The ID of the row beside which it stands.
+    pub row: String,
 }
 
 /// A relation between two parts.
@@ -49,7 +50,8 @@ pub struct Link {
     pub to: Place,
     /// Whether the network is cut, or a process at one end is not running.
     pub is_silent: bool,
-    pub is_cut: bool,
+    /// The name of the process at the start, if the network is cut.
+    pub cut_from: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,10 +59,10 @@ pub enum LinkKind {
     Write,
     /// A producer writes to a partition in a group's row.
     Feed,
-    /// A follower or a consumer fetches from a log.
+    /// A consumer fetches from a log, or a follower from a leader that has no row.
     Fetch,
-    /// The same, from one column of a log to that of its only lane, directly below.
-    Drop,
+    /// A follower fetches from its leader's row.
+    Replicate,
     /// A controller exchanges heartbeats, metadata or votes with a node.
     Control,
     /// A member sends heartbeats to its group's coordinator.
@@ -78,9 +80,16 @@ pub struct Leg {
     pub is_backwards: bool,
 }
 
+impl Actor {
+    /// Whether it is a card that a row declares.
+    pub fn is_card(&self) -> bool {
+        matches!(self.place, Place::Row(..))
+    }
+}
+
 impl LinkKind {
-    /// Whether the wire runs along the left of the rows. A log's records come and go on its right, where it grows.
-    pub fn is_left(self) -> bool {
+    /// Whether its actor stands to the left of the rows. A log's records come and go on its right, where it grows.
+    fn is_left(self) -> bool {
         matches!(self, Self::Feed | Self::Control)
     }
 }
@@ -120,6 +129,52 @@ fn is_within(place: &Place, end: &Place) -> bool {
     }
 }
 
+/// Returns the cards of producers and of the controller in a picture of logs, unless their row has a title.
+fn wired_cards(picture: &Picture) -> Vec<Actor> {
+    let has_log = picture.rows.iter().any(|row| matches!(row.body, Body::Log(_)));
+    let is_deck = |row: &&Row| has_log && matches!(row.body, Body::Cards(_)) && row.party.name.is_empty();
+    let cards = picture.rows.iter().filter(is_deck).flat_map(places::parties);
+
+    let wired = cards.filter(|(party, _)| party.part == CONTROLLER || party.part.starts_with("producer:"));
+    let actor = |(party, place): (&Party, Place)| Actor {
+        party: party.clone(),
+        place,
+        is_left: party.part == CONTROLLER,
+        row: String::new(),
+    };
+    wired.map(actor).collect()
+}
+
+/// Puts each of `actors` beside the middle one of the rows that it is joined to, by the first of `links` that has any.
+/// Those of the premise come first, so that an actor stays where it is when its wire moves to a new leader.
+fn assign_rows(actors: &mut [Actor], picture: &Picture, links: [&[Link]; 2]) {
+    let joined = |actor: &Actor| {
+        let rows = |links: &[Link]| {
+            let own = links.iter().filter(|link| link.from == actor.place || link.to == actor.place);
+            let ends = Vec::from_iter(own.flat_map(|link| [&link.from, &link.to]).filter(|end| **end != actor.place));
+            let is_joined = |index: &usize| ends.iter().any(|end| end.spot_in(&picture.rows[*index].id).is_some());
+            Vec::from_iter((0..picture.rows.len()).filter(is_joined))
+        };
+        links.into_iter().map(rows).find_map(|rows| rows.get(rows.len().saturating_sub(1) / 2).copied())
+    };
+    let mut indices = Vec::from_iter(actors.iter().map(joined));
+
+    // Cards are higher than rows, so all actors on their side stand in one column.
+    for is_left in [false, true] {
+        let side = Vec::from_iter((0..actors.len()).filter(|at| actors[*at].is_left == is_left));
+        let first_log = picture.rows.iter().position(|row| matches!(row.body, Body::Log(_)));
+        let common = side.iter().find_map(|at| indices[*at]).or(first_log);
+        let has_card = side.iter().any(|at| actors[*at].is_card());
+        for at in side {
+            indices[at] = indices[at].filter(|_| !has_card).or(common);
+        }
+    }
+
+    for (actor, index) in actors.iter_mut().zip(indices) {
+        actor.row = picture.rows.get(index.unwrap_or_default()).map(|row| row.id.clone()).unwrap_or_default();
+    }
+}
+
 impl Plan {
     /// Returns the surroundings of `picture`, which this plan has drawn from `view`.
     pub fn surroundings(&self, lesson: &Lesson, picture: &Picture, view: &ClusterView) -> Surroundings {
@@ -134,7 +189,12 @@ impl Plan {
             for place in [&link.from, &link.to] {
                 if !matches!(place, Place::Row(..)) && actors.iter().all(|actor| actor.place != *place) {
                     let party = self.actor(lesson, view, place);
-                    actors.push(Actor { party, place: place.clone(), is_left: link.kind.is_left() });
+                    actors.push(Actor {
+                        party,
+                        place: place.clone(),
+                        is_left: link.kind.is_left(),
+                        row: String::new(),
+                    });
                 }
             }
         }
@@ -142,12 +202,21 @@ impl Plan {
         let is_actor = |it: &Exchange, actor: &Actor| matches!(it.role, Role::Writer(id) | Role::Reader(id) if actor.place == Place::Node(id));
         actors.order_by_key(|actor| self.cast.exchanges.iter().position(|it| is_actor(it, actor)));
 
-        let has_gutter = self.rows.iter().zip(&self.cast.holders).any(|(row, holder)| {
-            row.columns.is_some()
-                || matches!(holder, Some(Holder::Partition(_) | Holder::Table(_)))
-                || matches!(row.source, Source::Metadata { .. })
-        });
-        Surroundings { actors: Some(actors), links, has_gutter }
+        actors.extend(wired_cards(picture));
+        let at_premise = wiring::links(self, picture, &self.opening.view, false);
+        assign_rows(&mut actors, picture, [&at_premise, &links]);
+
+        // A group leaves room for the callouts on its members.
+        let has_item = |row: &Row| row.notes.iter().any(|note| note.item.is_some());
+        let has_group = picture.rows.iter().any(|row| matches!(row.body, Body::Group(_)) && has_item(row));
+        let has_actor = |is_left: bool| actors.iter().any(|it| it.is_left == is_left);
+        let sides = [self.sides[0] || has_actor(true), self.sides[1] || has_actor(false) || has_group];
+        Surroundings { actors: Some(actors), links, sides }
+    }
+
+    /// Notes on which sides actors have appeared by the `ending`, so that the rows leave room for them from the start.
+    pub(super) fn reserve_sides(&mut self, lesson: &Lesson, ending: &Progress) {
+        self.sides = self.surroundings(lesson, &self.draw(lesson, ending, true), ending.evidence.view()).sides;
     }
 
     /// Returns the party at `place`, under the lesson's name for it.

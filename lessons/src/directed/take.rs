@@ -166,6 +166,7 @@ impl Take {
         let mut plan = Plan::new(lesson, opening, &moment.progress);
         plan.cast.trace(&moment.world, plan.opening.since);
         plan.cast.add_senders(&moment.world, &plan.opening.view);
+        plan.reserve_sides(lesson, &moment.progress);
         let outcome = Outcome::of(lesson, direction, &moment.progress);
         Self { step, begin, premise, ending: moment, plan, outcome }
     }

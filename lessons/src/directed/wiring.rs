@@ -92,14 +92,18 @@ impl Wiring<'_> {
         };
         let is_cut = self.is_cut(processes);
         let is_silent = is_cut || !processes.iter().flatten().all(runs);
+        let cut_from = processes[0].filter(|_| is_cut).map(|id| match kind {
+            LinkKind::Control => "the controller".to_owned(),
+            _ => view.name(id),
+        });
 
         let is_same_kind = |link: &Link| link.kind == kind || link.kind == LinkKind::Holds;
         match self.links.iter_mut().find(|link| is_same_kind(link) && link.from == from && link.to == to) {
             Some(link) => {
                 link.is_silent &= is_silent;
-                link.is_cut &= is_cut;
+                link.cut_from.take_if(|_| !is_cut);
             }
-            None => self.links.push(Link { kind, from, to, is_silent, is_cut }),
+            None => self.links.push(Link { kind, from, to, is_silent, cut_from }),
         }
     }
 
@@ -160,8 +164,9 @@ impl Wiring<'_> {
         let leader = followed.or_else(|| replicas.clone().find(|it| it.is_leader)?.broker);
         if let Some(leader) = leader.filter(|id| *id != broker) {
             let row = replicas.find(|it| it.broker == Some(leader)).map(|it| self.place(it.index));
+            let kind = if row.is_some() { LinkKind::Replicate } else { LinkKind::Fetch };
             let from = row.unwrap_or_else(|| places::of(self.picture, self.view, leader));
-            self.add(LinkKind::Fetch, from, self.place(log.index), [Some(leader), log.broker]);
+            self.add(kind, from, self.place(log.index), [Some(leader), log.broker]);
         }
     }
 
@@ -178,7 +183,6 @@ impl Wiring<'_> {
                 && self.plan.rows[index].columns.as_ref().is_some_and(|it| it.0 == *partition)
         };
         let lanes: Vec<usize> = (0..self.plan.rows.len()).filter(|index| is_lane(*index)).collect();
-        let has_drops = lanes == [log.index + 1] && self.plan.rows[log.index].source == Source::Log;
 
         for (index, row) in self.picture.rows.iter().enumerate() {
             let is_shelf = matches!(row.body, Body::Shelf(_)) && row.party.part.starts_with("consumer:");
@@ -192,19 +196,8 @@ impl Wiring<'_> {
             let position = consumer.and_then(|it| it.positions.iter().find(|it| it.name == *partition));
             let is_assigned = consumer.is_none() || position.is_some();
             let preferred = consumer.and_then(|it| it.read_replicas.iter().find(|(name, _)| name == partition));
-            if !is_assigned || !preferred.map_or(log.is_leader, |(_, broker)| Some(*broker) == log.broker) {
-                continue;
-            }
-
-            let (Some(axis), Body::Lane(lane), true) = (row.axis, &row.body, has_drops) else {
+            if is_assigned && preferred.map_or(log.is_leader, |(_, broker)| Some(*broker) == log.broker) {
                 self.add(LinkKind::Fetch, self.place(log.index), self.place(index), [log.broker, reader]);
-                continue;
-            };
-            // A wire from a record that the consumer has skipped would suggest that it was read.
-            let first = lane.deeds.first().zip(position).map_or(0, |(deed, it)| deed.offset.min(it.position));
-            for offset in axis.first.max(first)..axis.end {
-                let [from, to] = [&self.picture.rows[log.index], row].map(|it| it.place(Spot::Column(offset)));
-                self.add(LinkKind::Drop, from, to, [log.broker, reader]);
             }
         }
     }
@@ -314,7 +307,7 @@ impl Wiring<'_> {
                     self.add(LinkKind::Control, self.place(a), self.place(b), [Some(*from), Some(*to)]);
                 }
                 if self.picture.rows[a].party.tone == Tone::Leader {
-                    self.add(LinkKind::Fetch, self.place(a), self.place(b), [Some(*from), Some(*to)]);
+                    self.add(LinkKind::Replicate, self.place(a), self.place(b), [Some(*from), Some(*to)]);
                 }
             }
         }

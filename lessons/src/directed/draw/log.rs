@@ -39,15 +39,19 @@ impl Context<'_> {
             let stored = now.and_then(|now| marks::tile(now, before, offset));
             stored.or_else(|| self.unloaded_tile(broker?, partition, offset)).or(is_named.then_some(empty))
         };
+        let leader = broker.and_then(|_| self.drawn_leader(partition));
         let mut log = Log {
             start_offset: now.map_or(0, |log| log.log_start_offset),
             end_offset: now.map_or(0, |log| log.log_end_offset),
             tiles: (axis.first..axis.end).filter_map(tile).collect(),
             pins: self.direction.pins.iter().enumerate().filter_map(|(id, pin)| self.pin(id, pin, partition)).collect(),
             stamps: now.map(|log| self.stamps(log, broker, axis)).unwrap_or_default(),
-            has_flags: !is_replica_at(index.checked_sub(1)),
+            has_flags: leader.map_or(!is_replica_at(index.checked_sub(1)), |leader| broker == Some(leader)),
             has_offsets: self.plan.has_offsets && !is_replica_at(Some(index + 1)) && !shares_columns,
         };
+        if broker.is_some() && leader.is_none() {
+            log.unlabel_leaders_pins();
+        }
         if let Some(stored) = now.filter(|_| broker.is_some_and(|broker| self.has_lost_cache(broker))) {
             let flushed = stored.flushed_offset.unwrap_or(stored.log_start_offset);
             for tile in log.tiles.iter_mut().filter(|tile| tile.offset >= flushed && tile.kind != TileKind::Empty) {
@@ -69,6 +73,14 @@ impl Context<'_> {
             },
         };
         (party, Body::Log(log))
+    }
+
+    /// Returns the leader of `partition`, if it is running and has a row.
+    fn drawn_leader(&self, partition: &TopicPartition) -> Option<NodeId> {
+        let headline = self.view.headline().into_iter().find(|it| it.partition.name == *partition)?;
+        let leader = NodeId(headline.partition.leader);
+        let has_row = self.plan.rows.iter().any(|row| row.source == Source::Replica(leader));
+        (has_row && matches!(self.replica(leader, partition).tone, Tone::Leader | Tone::NewLeader)).then_some(leader)
     }
 
     /// Whether `broker` has lost power, and has not loaded its logs since, in a step that shows the page cache.

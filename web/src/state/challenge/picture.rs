@@ -65,7 +65,16 @@ pub(crate) fn event_at(time: Time) -> usize {
 }
 
 fn note(text: String, number: Option<usize>, event: usize, offset: Option<i64>) -> Note {
-    Note { number, text, tone: Tone::Plain, at: Time::from_ms(event as u64), offset, item: None, is_due: true }
+    Note {
+        number,
+        text,
+        tone: Tone::Plain,
+        at: Time::from_ms(event as u64),
+        offset,
+        last_offset: None,
+        item: None,
+        is_due: true,
+    }
 }
 
 fn party(part: &str, name: String, state: &str, tone: Tone) -> Party {

@@ -180,15 +180,11 @@ impl Course {
         backend.seek(moment.world.now());
         self.replace_run(&take.begin, &moment.progress);
 
-        let is_undecided = phase == StepPhase::Ready && self.direction().is_some_and(Direction::is_prediction);
-        let undecided = is_undecided.then(|| take.waiting_plan(&self.lesson));
-        let premise =
-            Rc::new(undecided.as_ref().unwrap_or(&take.plan).draw(&self.lesson, &take.premise.progress, false));
-        let ending = if is_undecided {
-            premise.clone()
-        } else {
-            Rc::new(take.plan.draw(&self.lesson, &take.ending.progress, true))
-        };
+        // A question and its result share one layout, which has room for both.
+        let waiting = self.direction().is_some_and(Direction::is_prediction).then(|| take.waiting_plan(&self.lesson));
+        let premise = Rc::new(waiting.as_ref().unwrap_or(&take.plan).draw(&self.lesson, &take.premise.progress, false));
+        let ending = Rc::new(take.plan.draw(&self.lesson, &take.ending.progress, true));
+        let undecided = waiting.filter(|_| phase == StepPhase::Ready);
 
         if let Some(director) = &mut self.director {
             let before = director.shown.take().filter(|shown| Rc::ptr_eq(&shown.take, &take));

@@ -101,6 +101,7 @@ impl Cx<'_> {
         let can_move = !model::reassign::targets(self.view, partition).is_empty();
         let mut brokers = partition.replicas.clone();
         brokers.sort_unstable();
+        let leader = self.view.node(NodeId(partition.leader)).filter(|node| model::runs(node)).map(|node| node.id);
         let row = |(index, id): (usize, &NodeId)| {
             let node = self.view.node(*id);
             let replica = self.view.replica(*id, &partition.name);
@@ -110,7 +111,10 @@ impl Cx<'_> {
                 condition.unwrap_or_else(|| role(open, *id, standing, self.props.snapshot.hides_diagnosis()));
             let party = Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
             let mut log = self.log(open, Some(*id), replica, axis);
-            log.has_flags = index == 0;
+            log.has_flags = leader.map_or(index == 0, |leader| leader == *id);
+            if leader.is_none() {
+                log.unlabel_leaders_pins();
+            }
             log.has_offsets = index + 1 == brokers.len();
             // Without a card of its own, the row stands for the broker.
             let own = node.filter(|_| !has_cards);

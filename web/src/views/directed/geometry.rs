@@ -1,16 +1,27 @@
 //! The widths of a picture's columns. The style sheet gets them from here, so that marks between rows line up.
 
-use lab_lessons::directed::picture::{Axis, Body, Picture, Row};
+use lab_lessons::directed::picture::{Axis, Body, Row};
 
-use super::NARROW_PX;
+use super::{NARROW_PX, PictureProps};
 
 /// A narrow picture shows context only up to this number of columns.
 const NARROW_COLUMNS: i64 = 5;
 /// Fewer columns would make tiles too wide, and leave no space for a callout beside them.
 const MIN_COLUMNS: i64 = 4;
+/// The least and most width beside the rows that an actor takes with its wire, and that a card takes.
+const SIDE_PX: [[f64; 2]; 2] = [[164.0, 200.0], [232.0, 280.0]];
+/// The least width of a column for which actors stand beside the rows, and that from which they get more than they need.
+const COLUMN_PX: [f64; 2] = [66.0, 92.0];
+/// The least width of rows without columns for which actors stand beside them.
+const LEAST_ROWS_PX: f64 = 480.0;
+/// The width before the first column where nothing is folded there, and actors need the space.
+const BARE_FOLD_PX: f64 = 14.0;
 
 pub(super) struct Geometry {
+    /// The width of the rows.
     pub width: f64,
+    /// The widths to the left and right of the rows.
+    pub sides: [f64; 2],
     pub is_narrow: bool,
     pub columns: i64,
     /// The space between a row's edge and its content.
@@ -22,11 +33,18 @@ pub(super) struct Geometry {
 }
 
 impl Geometry {
-    pub fn new(width: f64, picture: &Picture, ending: &Picture) -> Self {
+    pub fn new(width: f64, props: &PictureProps) -> Self {
         let is_narrow = width < NARROW_PX;
         let (padding, head, fold) = if is_narrow { (6.0, 0.0, 30.0) } else { (16.0, 164.0, 50.0) };
-        let mut this = Self { width, is_narrow, columns: MIN_COLUMNS, padding, head, before: 0.0, after: 0.0 };
-        for row in picture.rows.iter().chain(&ending.rows) {
+        let least_fold = match () {
+            () if is_narrow => 0.0,
+            () if props.surroundings.sides.contains(&true) => BARE_FOLD_PX,
+            () => fold,
+        };
+
+        let mut this =
+            Self { width, sides: [0.0; 2], is_narrow, columns: MIN_COLUMNS, padding, head, before: 0.0, after: 0.0 };
+        for row in props.picture.rows.iter().chain(props.extremes.iter().flat_map(|it| &it.rows)) {
             let (count, before, after) = match (&row.body, row.axis) {
                 (Body::Log(log), Some(axis)) => {
                     let first = this.first(axis);
@@ -36,15 +54,44 @@ impl Geometry {
                 _ => continue,
             };
             this.columns = this.columns.max(count);
-            this.before = this.before.max(if before || !is_narrow { fold } else { 0.0 });
+            this.before = this.before.max(if before { fold } else { least_fold });
             this.after = this.after.max(if after { fold } else { 0.0 });
+        }
+
+        // Records come and go on the right, so that side has priority.
+        for is_left in [false, true] {
+            this.add_side(props, is_left);
         }
         this
     }
 
+    /// Takes a side for the actors there, if the rows stay wide enough.
+    fn add_side(&mut self, props: &PictureProps, is_left: bool) {
+        let index = usize::from(!is_left);
+        let has_card = props.surroundings.actors.iter().flatten().any(|it| it.is_left == is_left && it.is_card());
+        let [least, most] = SIDE_PX[usize::from(has_card)];
+
+        let spare = |column_px: f64| match props.picture.rows.iter().any(|row| row.axis.is_some()) {
+            true => (self.column_width() - column_px) * self.columns as f64,
+            false => self.width - LEAST_ROWS_PX,
+        };
+        let fits = spare(COLUMN_PX[0]) >= least && !self.is_narrow;
+        if props.surroundings.sides[index] && fits {
+            self.sides[index] = spare(COLUMN_PX[1]).clamp(least, most).floor();
+            self.width -= self.sides[index];
+        }
+    }
+
+    pub fn has_side(&self, is_left: bool) -> bool {
+        self.sides[usize::from(!is_left)] > 0.0
+    }
+
     pub fn style(&self) -> String {
-        let Self { columns, padding, head, before, after, .. } = self;
-        format!("--n:{columns};--pad:{padding}px;--head:{head}px;--before:{before}px;--after:{after}px")
+        let Self { columns, padding, head, before, after, sides: [left, right], .. } = self;
+        format!(
+            "--n:{columns};--pad:{padding}px;--head:{head}px;--before:{before}px;--after:{after}px;\
+             --left-side:{left}px;--right-side:{right}px"
+        )
     }
 
     /// Returns the offset of the first column.

@@ -54,10 +54,10 @@ impl Cx<'_> {
         // One partition has most of a large backlog.
         let is_hot = group.queues.len() > 2 && queue.lag.is_some_and(|lag| lag >= FULL_PILE && 2 * lag > total);
         let class = classes!("dr-queue", (!queue.exists).then_some("is-reserved"), is_hot.then_some("is-hot"));
-        let class = classes!(class, self.lit(&part), self.noted(&part));
+        let class = classes!(class, self.lit(&part));
         let width = |lag: i64| format!("width:{}%", 100 * lag / full);
         html! {
-            <div {class} data-part={part} data-place={self.place(Spot::Item(queue.name.clone()))}>
+            <div {class} data-part={part} data-place={self.place(Spot::Item(queue.name.clone()))} data-subject={self.subject(&queue.name)}>
                 <b>{ &queue.name }</b>
                 if let Some(lag) = queue.lag {
                     <span class="dr-pile">
@@ -90,12 +90,6 @@ impl Cx<'_> {
         html! { <svg viewBox="0 0 100 100" preserveAspectRatio="none">{ for group.queues.iter().enumerate().filter_map(wire) }</svg> }
     }
 
-    /// Returns the class of a group's partition or member, such as `consumer:A`, that a callout on screen is about.
-    fn noted(&self, part: &str) -> Option<&'static str> {
-        let (_, name) = part.split_once(':')?;
-        self.is_noted(name).then_some("is-noted")
-    }
-
     fn member(&self, group: &Group, member: &Party) -> Html {
         let state = match () {
             () if group.others.contains(member) => Some("is-idle"),
@@ -103,8 +97,9 @@ impl Cx<'_> {
             () => Some("is-reserved"),
         };
         let class = classes!("dr-member", "dr-part", colour(member), state, tone_class(member.tone));
-        let class = classes!(class, self.lit(&member.part), self.noted(&member.part));
-        html! { <div {class} data-part={member.part.clone()} data-place={self.place(Spot::Item(member.part.clone()))}>{ who(member) }</div> }
+        let class = classes!(class, self.lit(&member.part));
+        let subject = self.subject(member.part.split_once(':').unwrap_or_default().1);
+        html! { <div {class} data-part={member.part.clone()} data-place={self.place(Spot::Item(member.part.clone()))} data-subject={subject}>{ who(member) }</div> }
     }
 }
 

@@ -1,14 +1,15 @@
 //! Draws the picture of a directed step: a stack of rows, in which every mark takes a cell of a grid.
 
 mod actors;
+mod callouts;
 mod geometry;
+mod glide;
 mod group;
 mod moving;
 pub(crate) mod nodes;
 mod notes;
 mod parts;
 mod records;
-mod scene;
 mod series;
 mod system;
 mod traffic;
@@ -24,13 +25,14 @@ use lab_lessons::{
     },
 };
 use lab_picture::{
+    Order,
     frame::{Flight, Frame},
     place::Spot,
 };
 use lab_runtime::machine::Time;
 use yew::prelude::*;
 
-use self::geometry::Geometry;
+use self::{callouts::Callouts, geometry::Geometry};
 pub(crate) use self::{group::FULL_PILE, moving::MovingPicture, parts::chip, system::SystemView};
 pub(crate) use crate::views::widgets::style::{NARROW_PX, tile_class, tone_class};
 use crate::{
@@ -104,10 +106,10 @@ pub(crate) struct Grip {
 }
 
 /// One row, with what is needed to lay it out.
+#[derive(Clone, Copy)]
 struct Cx<'a> {
     props: &'a PictureProps,
     geometry: &'a Geometry,
-    places: &'a scene::Places,
     row: &'a Row,
     premise: &'a Row,
     ending: &'a Row,
@@ -118,23 +120,28 @@ struct Cx<'a> {
 #[component]
 pub(crate) fn PictureView(props: &PictureProps) -> Html {
     let area = use_node_ref();
-    let (width, _) = use_size(&area);
-    let geometry = Geometry::new(width, &props.picture, &props.extremes[1]);
-    let places = scene::use_places(&area, &props.picture);
+    let size = use_size(&area);
+    let geometry = Geometry::new(size.0, props);
     let revision = use_revision();
-    let row = |row: &Row| {
+    let rows = Vec::from_iter(props.picture.rows.iter().map(|row| {
         let [premise, ending] =
             [0, 1].map(|at| props.extremes[at].rows.iter().find(|it| it.id == row.id).unwrap_or(row));
-        Cx { props, geometry: &geometry, places: &places, row, premise, ending, revision }.draw()
+        Cx { props, geometry: &geometry, row, premise, ending, revision }
+    }));
+
+    let group = |rows: &[Cx<'_>]| match rows {
+        [only] => only.draw(),
+        _ => html! { <div key={rows[0].row.id.clone()} class="dr-talks">{ for rows.iter().map(Cx::draw) }</div> },
     };
-    let group = |rows: &[Row]| match rows {
-        [only] => row(only),
-        _ => html! { <div key={rows[0].id.clone()} class="dr-talks">{ for rows.iter().map(row) }</div> },
-    };
+    let mut callouts = Vec::from_iter(rows.iter().flat_map(Cx::callouts));
+    callouts.order_by_key(|callout| callout.note.number);
+    // A step keeps the list's line without callouts too, so that its parts have the same places as in the next step.
+    let has_list = props.frame.is_some() || !callouts.is_empty();
     html! {
         <div class={classes!("dr-picture", geometry.is_narrow.then_some("is-narrow"))} style={geometry.style()} ref={area}>
-            <key="actors">{ props.surroundings.actors.as_deref().map(actors::draw) }</>
-            { for props.picture.rows.chunk_by(share_a_side).map(group) }
+            <key="actors">{ props.surroundings.actors.as_deref().map(|it| actors::line(it, &geometry)) }</>
+            { for rows.chunk_by(|above, below| share_a_side(above.row, below.row)).map(group) }
+            <key="callouts">if has_list { <Callouts {callouts} {size} {revision} onseek={props.onseek.clone()} /> }</>
             <key="end">{ props.children.clone() }</>
         </div>
     }
@@ -148,6 +155,11 @@ fn share_a_side(above: &Row, below: &Row) -> bool {
 impl Cx<'_> {
     fn draw(&self) -> Html {
         let row = self.row;
+        let marks = html! { <ul class="hide">{ for row.marks().into_iter().map(|mark| html! { <li>{ formatted(&mark) }</li> }) }</ul> };
+        if self.is_vacated() {
+            return html! { <key={row.id.clone()}>{ marks }</> };
+        }
+
         let (kind, cells) = match &row.body {
             Body::Log(log) => ("dr-log dr-part dr-grid", self.log(log)),
             Body::Lane(lane) => ("dr-lane dr-part dr-grid", self.lane(lane)),
@@ -161,10 +173,10 @@ impl Cx<'_> {
             Body::Bands(bands) => ("dr-bands dr-part", self.bands(bands)),
             Body::Traffic(traffic) => ("dr-traffic", self.traffic(traffic)),
             Body::Lines(lines) => ("dr-lines dr-part", self.text_lines(lines)),
-            Body::Scene(_) => ("dr-scene", self.scene()),
+            Body::Scene(_) => ("dr-scene", self.props.scene.clone()),
             Body::System(system) => return self.system(system),
         };
-        let control = self.props.controls.iter().find(|(id, _)| *id == row.id).map(|(_, button)| button.clone());
+        let control = self.control();
         let index = self.props.picture.rows.iter().position(|it| it.id == row.id);
         let Handle { node, name, place, scroll, buttons, records } =
             index.and_then(|index| self.props.handles.get(index)).cloned().unwrap_or_default();
@@ -175,20 +187,26 @@ impl Cx<'_> {
         html! {
             <key={row.id.clone()}>
                 <div class={classes!("dr-row", kind, tone_class(row.party.tone), self.lit(&row.party.part))} data-part={row.party.part.clone()}
-                    {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())} data-place={place}
+                    {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())} data-place={place} data-subject={row.id.clone()}
                     style={(scroll != 0.0).then(|| format!("--scroll:{:.0}px", scroll * self.geometry.column_width()))}>
                     <div class="dr-head" hidden={!has_head} data-place={self.place(Spot::Head)}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
-                    <ul class="hide">{ for row.marks().into_iter().map(|mark| html! { <li>{ formatted(&mark) }</li> }) }</ul>
+                    { marks }
                     { cells }
                     { self.anchors() }
                     { self.grip() }
                     { self.record_buttons(records) }
-                    { self.note_beside() }
+                    { self.subject_cells() }
+                    { self.sides() }
                 </div>
                 { self.jump() }
-                { self.notes_below() }
+                { self.room_below() }
             </>
         }
+    }
+
+    /// Returns the button or field that stands on this row.
+    fn control(&self) -> Option<Html> {
+        self.props.controls.iter().find(|(id, _)| *id == self.row.id).map(|(_, control)| control.clone())
     }
 
     /// Returns the name of a place in this row, if the picture moves.

@@ -10,7 +10,7 @@ use lab_picture::{
 };
 use yew::prelude::*;
 
-use super::{PictureProps, PictureView};
+use super::{PictureProps, PictureView, glide::use_glide};
 use crate::{
     base::hooks::use_size,
     views::motion::{Layer, Routing, use_revision},
@@ -20,6 +20,9 @@ use crate::{
 pub(crate) struct MovingPictureProps {
     pub picture: PictureProps,
     pub surroundings: Rc<Surroundings>,
+    /// The index of the step. When it changes, the parts glide to their new places.
+    #[prop_or_default]
+    pub step: usize,
 }
 
 #[component]
@@ -28,14 +31,14 @@ pub(crate) fn MovingPicture(props: &MovingPictureProps) -> Html {
     // The parts may have moved after any render, including the one for a new size.
     let _ = use_size(&stage);
     let revision = use_revision();
+    use_glide(&stage, props.step);
 
     let mut picture = props.picture.clone();
     let frame = Rc::new(outside(&picture.frame.clone().unwrap_or_default(), &picture.picture));
     picture.surroundings = props.surroundings.clone();
     let routing = Routing::Step(props.surroundings.clone());
     picture.children = html! { <>{ picture.children }<Layer {routing} {frame} {revision} /></> };
-    let class = classes!("dr-stage", props.surroundings.has_gutter.then_some("has-gutter"));
-    html! { <div {class} ref={stage}><PictureView ..picture /></div> }
+    html! { <div class="dr-stage" ref={stage}><PictureView ..picture /></div> }
 }
 
 /// Returns `frame` without the flights that the rows of nodes in `picture` draw themselves.

@@ -100,20 +100,16 @@ impl Cx<'_> {
             let colour = (!key.is_empty()).then(|| KeyStyle::of(Some(value)).class);
             html! { <p class={classes!("nd-line", tone_class(line.tone))}><span>{ key }</span><b class={classes!(colour)}>{ value }</b></p> }
         };
-        let notes = self.row.notes.iter().filter(|note| note.is_due && note.item.as_ref() == Some(&card.name));
-        let numbers = notes
-            .filter_map(|note| note.number.map(|number| html! { <b class={tone_class(note.tone)}>{ number }</b> }));
         let class = classes!(
             "nd-node",
             "dr-part",
             (node.tier() == Tier::Controllers).then_some("mp-voter"),
             tone_class(card.party.tone),
-            self.lit(&card.party.part),
-            self.is_noted(&card.name).then_some("is-noted")
+            self.lit(&card.party.part)
         );
         html! {
-            <div {class} data-part={card.party.part.clone()} data-place={self.row.place(Spot::Item(card.name.clone())).to_string()}>
-                { who(&party) }{ contents }{ for node.lines.iter().map(line) }<span class="nd-numbers">{ for numbers }</span>
+            <div {class} data-part={card.party.part.clone()} data-place={self.row.place(Spot::Item(card.name.clone())).to_string()} data-subject={self.subject(&card.name)}>
+                { who(&party) }{ contents }{ for node.lines.iter().map(line) }
             </div>
         }
     }

@@ -1,185 +1,152 @@
-//! Callouts. Each stands in free cells of its row, or in a line below it, so that it covers nothing.
+//! What the callouts of a row are about, and the room that the row leaves for them.
 
 use lab_lessons::directed::picture::{Body, Hop, Note, Row, Shelf, TileKind, Tone};
+use lab_runtime::machine::Time;
 use yew::prelude::*;
 
 use super::{
     Cx,
+    callouts::Callout,
     geometry::{cell, text_width},
-    tone_class,
 };
-use crate::views::widgets::markdown::formatted;
 
-/// The least distance of a callout's tip from its ends.
-const TIP_PX: f64 = 20.0;
-/// The share of a text's width that is enough for it in two lines, which break between words.
-const TWO_LINES: f64 = 0.62;
+/// A callout's font size, and its width apart from its text.
+const FONT_PX: f64 = 16.0;
+const FRAME_PX: f64 = 50.0;
+/// The share of a text's width that is enough for it in three lines, which break between words.
+const THREE_LINES: f64 = 0.48;
 
 impl Cx<'_> {
-    /// Returns a callout's font size, and its width apart from its text.
-    fn note_metrics(&self) -> (f64, f64) {
-        if self.geometry.is_narrow { (14.0, 50.0) } else { (17.0, 64.0) }
+    /// Returns the name by which callouts find an `item` of this row.
+    pub(super) fn subject(&self, item: &str) -> String {
+        format!("{}/{item}", self.row.id)
     }
 
-    /// Returns the row's callout that fits into the cells that stay free, and the first of those columns.
-    pub(super) fn beside(&self) -> Option<(&Note, i64)> {
-        let last = |row: &Row| match &row.body {
-            Body::Log(log) if log.pins.is_empty() && row.axis.is_some_and(|axis| log.end_offset <= axis.end) => {
-                log.tiles.last().map(|tile| tile.offset)
+    /// Returns the name of the mark that stands for an instant.
+    pub(super) fn instant(&self, at: Time) -> String {
+        self.subject(&format!("at {}", at.0))
+    }
+
+    pub(super) fn callouts(&self) -> Vec<Callout> {
+        self.row.notes.iter().map(|note| self.callout(note)).collect()
+    }
+
+    fn callout(&self, note: &Note) -> Callout {
+        let whole = vec![self.row.id.clone()];
+        let items = Vec::from_iter(note.item.iter().flat_map(|it| it.split(' ')).map(|it| self.subject(it)));
+        let is_bracket = items.len() > 1 || note.last_offset > note.offset;
+
+        let subjects = match (&self.row.body, &note.item) {
+            (Body::Scene(_), Some(part)) => [vec![part.clone()], Vec::new()],
+            (Body::System(_), Some(item)) => {
+                let offsets = note.offset.iter().chain(&note.last_offset);
+                [offsets.map(|offset| self.subject(&format!("{item}/{offset}"))).collect(), items]
             }
-            Body::Lane(lane) => lane.deeds.last().map(|deed| deed.offset),
-            _ => None,
+            (Body::Messages(_), _) if self.has_message(note) => [vec![self.instant(note.at)], whole],
+            (Body::Messages(_), _) => [vec![self.subject("end")], whole],
+            (Body::Plot(_) | Body::Bands(_), _) if note.number.is_some() => [vec![self.instant(note.at)], whole],
+            _ if let Some(columns) = self.columns(note) => [vec![self.subject(&format!("{columns:?}"))], whole],
+            _ => [items, whole],
         };
-        let last = last(self.ending)?;
-        let column = self.geometry.column(self.row, last) + 1;
-        let room = (self.geometry.columns - column) as f64 * self.geometry.column_width();
-        let (font_px, frame_px) = self.note_metrics();
-        let fits = |note: &&Note| {
-            let longest_word = note.text.split(' ').map(|word| text_width(word, font_px)).fold(0.0, f64::max);
-            longest_word.max(TWO_LINES * text_width(&note.text, font_px)) + frame_px <= room
+        Callout { note: note.clone(), subjects, is_bracket }
+    }
+
+    /// Returns the first and last column that `note` points to, in a row that has columns.
+    fn columns(&self, note: &Note) -> Option<[i64; 2]> {
+        let [first, last] = match &self.row.body {
+            Body::Shelf(_) if let Body::Shelf(shelf) = &self.as_noted(note).body => {
+                let first = shelf_index(shelf, note)?;
+                [first, note.last_offset.unwrap_or(first)].map(|index| index - shelf.folded as i64)
+            }
+            Body::Log(_) | Body::Lane(_) | Body::Tally(_) => {
+                let first = note.offset?;
+                [first, note.last_offset.unwrap_or(first)].map(|offset| self.geometry.column(self.row, offset))
+            }
+            _ => return None,
         };
-        let mut notes =
-            self.row.notes.iter().filter(|note| note.number.is_some() && note.offset.is_none_or(|it| it == last));
-        Some((notes.find(fits)?, column)).filter(|_| column > 0)
+        Some([first, last].map(|column| column.clamp(-1, self.geometry.columns - 1)))
     }
 
-    pub(super) fn note_beside(&self) -> Html {
-        let Some((note, column)) = self.beside() else { return Html::default() };
-        let class = classes!("dr-beside", (!note.is_due).then_some("is-reserved"));
-        html! { <div {class} style={cell(column, self.geometry.columns - column)}>{ self.note(note) }</div> }
+    /// Returns this row at the premise or at the ending, whichever `note` is about.
+    fn as_noted(&self, note: &Note) -> &Row {
+        if note.number.is_some() { self.ending } else { self.premise }
     }
 
-    /// Returns the lines of the callouts that belong to a message, which are those of its time.
-    pub(super) fn notes_of(&self, hop: &Hop) -> Html {
-        let notes = self.row.notes.iter().filter(|note| note.number.is_some() && note.at == hop.at);
-        notes.map(|note| html! { <div class="dr-line">{ self.placed(note, 0.0, self.geometry.width) }</div> }).collect()
-    }
-
-    /// Returns the lines of the row's other callouts. One on the premise shares its line with a later one.
-    pub(super) fn notes_below(&self) -> Html {
-        let beside = self.beside().map(|(note, _)| note);
-        let has_message = |note: &Note| {
-            let hops =
-                [self.row, self.ending].map(|row| if let Body::Messages(it) = &row.body { &it.hops[..] } else { &[] });
-            let later = hops[1].iter().skip(hops[0].len());
-            hops[0].iter().chain(later).any(|hop| hop.at == note.at)
+    /// Marks the cells that callouts point to, and those that the step has yet to fill.
+    pub(super) fn subject_cells(&self) -> Html {
+        let subject = |columns @ [first, last]: [i64; 2]| {
+            let name = self.subject(&format!("{columns:?}"));
+            html! { <i class="dr-subject" style={cell(first, last - first + 1)} data-subject={name} /> }
         };
-        let (later, early): (Vec<&Note>, Vec<&Note>) = self.row.notes.iter().partition(|note| note.number.is_some());
-        let later: Vec<&Note> = later.into_iter().filter(|note| Some(*note) != beside && !has_message(note)).collect();
-        let [early, later] = [early, later].map(|notes| self.lines(&notes));
-        let line =
-            |at: usize| html! { <div class="dr-line">{ early.get(at).cloned() }{ later.get(at).cloned() }</div> };
-        (0..early.len().max(later.len())).map(line).collect()
-    }
-
-    /// Distributes `notes` over lines. Two share a line if each can reach its place from its own side.
-    fn lines(&self, mut notes: &[&Note]) -> Vec<Html> {
-        let width = self.geometry.width;
-        let mut lines = Vec::new();
-        while let [first, rest @ ..] = notes {
-            notes = rest;
-            let pair = rest.first().map(|second| {
-                if self.anchor(first) <= self.anchor(second) { (*first, *second) } else { (*second, *first) }
-            });
-            match pair.and_then(|(left, right)| Some((left, self.border(left, right)?, right))) {
-                Some((left, x, right)) => {
-                    notes = &rest[1..];
-                    lines
-                        .push(html! { <>{ self.placed(left, 0.0, x - 3.0) }{ self.placed(right, x + 3.0, width) }</> });
-                }
-                None => lines.push(self.placed(first, 0.0, width)),
-            }
-        }
-        lines
-    }
-
-    /// Returns where a line can be divided between two callouts, as near to the middle of their places as they fit.
-    fn border(&self, left: &Note, right: &Note) -> Option<f64> {
-        let (font_px, frame_px) = self.note_metrics();
-        let width = |note: &Note| text_width(&note.text, font_px) + frame_px;
-        let least = width(left).max(self.anchor(left) + TIP_PX);
-        let most = (self.geometry.width - width(right)).min(self.anchor(right) - TIP_PX);
-        (least <= most).then(|| f64::midpoint(self.anchor(left), self.anchor(right)).clamp(least, most))
-    }
-
-    fn placed(&self, note: &Note, from: f64, to: f64) -> Html {
-        placed(self.note(note), note.tone, self.anchor(note), (from, to, self.geometry.width), note.is_due)
-    }
-
-    /// Returns the distance from the picture's left edge of the place that `note` points to.
-    fn anchor(&self, note: &Note) -> f64 {
-        let geometry = self.geometry;
-        match (&self.row.body, note.offset, self.props.span) {
-            (Body::Scene(_), ..) if let Some(place) = self.place_of(note) => place.center().0,
-            (Body::Shelf(shelf), ..) => geometry.x(shelf_column(shelf, note) as f64 + 0.5),
-            (Body::Log(_) | Body::Lane(_) | Body::Tally(_), Some(offset), _) => {
-                geometry.x(geometry.column(self.row, offset) as f64 + 0.5)
-            }
-            (Body::Cards(cards), ..) => {
-                let at = cards.iter().position(|card| Some(&card.name) == note.item.as_ref()).unwrap_or_default();
-                let in_line = geometry.cards_in_line(cards.len());
-                geometry.width * ((at % in_line) as f64 + 0.5) / in_line as f64
-            }
-            (Body::Traffic(traffic), ..) => self.station_x(traffic, note),
-            (Body::Group(group), ..) => match &note.item {
-                Some(item) if group.queues.iter().any(|queue| queue.name == *item) => geometry.padding + 50.0,
-                // The members stand on the right.
-                Some(_) => geometry.width - geometry.padding - 50.0,
-                None => geometry.width / 2.0,
-            },
-            (Body::Plot(_) | Body::Bands(_), _, Some((start, end))) if note.number.is_some() => {
-                let (from, to) = self.time_axis();
-                from + (to - from) * note.at.ms_since(start) as f64 / end.ms_since(start).max(1) as f64
-            }
-            (Body::Log(_) | Body::Lane(_) | Body::Tally(_), ..) => geometry.padding + 60.0,
-            _ => geometry.width / 2.0,
+        let has_callouts = self.props.picture.rows.iter().any(|row| !row.notes.is_empty());
+        let awaited = self.last_column().filter(|_| has_callouts);
+        html! {
+            <>
+                { for self.row.notes.iter().filter_map(|note| self.columns(note)).map(subject) }
+                { for (0..=awaited.unwrap_or(-1)).map(|column| html! { <i class="is-awaited" style={cell(column, 1)} /> }) }
+            </>
         }
     }
 
-    pub(super) fn note(&self, note: &Note) -> Html {
-        let at = note.at;
-        let action = self.props.onseek.as_ref().map(|onseek| ("Go to this moment", onseek.reform(move |_| at)));
-        callout(&note.text, note.tone, note.number, action)
+    /// Returns the last column that is in use at the ending.
+    fn last_column(&self) -> Option<i64> {
+        let column = |offset: i64| self.geometry.column(self.ending, offset);
+        let last = match &self.ending.body {
+            Body::Log(log) if self.ending.axis.is_some_and(|axis| log.end_offset > axis.end) => self.geometry.columns,
+            Body::Log(log) => log.tiles.last().map_or(-1, |tile| column(tile.offset)),
+            Body::Lane(lane) => lane.deeds.last().map_or(-1, |deed| column(deed.offset)),
+            Body::Tally(counts) => counts.last().map_or(-1, |count| column(count.offset)),
+            Body::Shelf(shelf) => shelf.tiles.len() as i64 - 1,
+            _ => return None,
+        };
+        Some(last.min(self.geometry.columns))
+    }
+
+    /// Whether `note` fits to the right of its subject: in the cells that stay free, and beside the row.
+    fn fits_beside(&self, note: &Note) -> bool {
+        let Some(last) = self.last_column().filter(|_| note.last_offset <= note.offset) else { return false };
+        let column = self.columns(note).map_or(last, |[first, _]| first);
+        let room = (self.geometry.columns - 1 - column) as f64 * self.geometry.column_width() + self.free_side();
+
+        let longest_word = note.text.split(' ').map(|word| text_width(word, FONT_PX)).fold(0.0, f64::max);
+        column >= last && longest_word.max(THREE_LINES * text_width(&note.text, FONT_PX)) + FRAME_PX <= room
+    }
+
+    /// Returns the callouts of the whole step. A question's picture has none on its result, but leaves the same room.
+    fn all_notes(&self) -> impl Iterator<Item = &Note> {
+        self.ending.notes.iter()
+    }
+
+    fn has_message(&self, note: &Note) -> bool {
+        self.hops().any(|(hop, _)| hop.at == note.at && note.number.is_some())
+    }
+
+    /// Leaves a line below a message for the callouts of its time.
+    pub(super) fn room_below_message(&self, hop: &Hop) -> Html {
+        html! { if self.all_notes().any(|note| note.at == hop.at && note.number.is_some()) { <div class="dr-room" /> } }
+    }
+
+    /// Leaves a line below the row if a callout has no other place. The last row has the line of the list.
+    pub(super) fn room_below(&self) -> Html {
+        let mut fitting = 0;
+        let needs_line = |note: &Note| match &self.row.body {
+            Body::Messages(_) => !self.has_message(note),
+            Body::Plot(_) | Body::Scene(_) | Body::System(_) => false,
+            Body::Group(_) if note.item.is_some() => false,
+            _ if self.fits_beside(note) => {
+                fitting += usize::from(note.number.is_some());
+                fitting > 1
+            }
+            _ => true,
+        };
+        let is_last = self.props.picture.rows.last().is_some_and(|last| last.id == self.row.id);
+        html! { if !is_last && self.all_notes().any(needs_line) { <div class="dr-room" /> } }
     }
 }
 
-/// Draws a callout. One with a `number` can have an `action`, which is its explanation and its handler.
-pub(crate) fn callout(
-    text: &str,
-    tone: Tone,
-    number: Option<usize>,
-    action: Option<(&'static str, Callback<MouseEvent>)>,
-) -> Html {
-    let content = match (number, action) {
-        (Some(number), Some((title, onclick))) => {
-            html! { <button {onclick} {title}><b>{ number }</b><span>{ formatted(text) }</span></button> }
-        }
-        (Some(number), None) => html! { <p><b>{ number }</b><span>{ formatted(text) }</span></p> },
-        (None, _) => html! { <span>{ formatted(text) }</span> },
-    };
-    let tone = tone_class(tone);
-    html! { <><i class={classes!("dr-tip", tone)} /><div class={classes!("dr-note", tone)} role="note" aria-label={text.replace('`', "")}>{ content }</div></> }
-}
-
-/// Puts a `callout` under the place `anchor`, between `from` and `to` in a line of this `width`. The space that it leaves
-/// is divided as that place divides this part of the line, so the callout always reaches the place.
-pub(crate) fn placed(callout: Html, tone: Tone, anchor: f64, (from, to, width): (f64, f64, f64), is_due: bool) -> Html {
-    let reach = (to - from - 2.0 * TIP_PX).max(1.0);
-    let x = (anchor - from).clamp(TIP_PX, TIP_PX + reach);
-    let share = ((x - TIP_PX) / reach * 1000.0).round();
-    let margins = format!("margin-inline:{from:.0}px {:.0}px", width - to);
-    html! {
-        <div class={classes!("dr-placed", (!is_due).then_some("is-reserved"))} style={format!("{margins};--x:{x:.0}px;--left:{share};--right:{}", 1000.0 - share)}>
-            <i class={classes!("dr-reach", tone_class(tone))} />
-            { callout }
-        </div>
-    }
-}
-
-/// Returns the column of the tile that `note` names. Otherwise a bad result points to the first wrong tile, and any other
+/// Returns the index of the tile that `note` names. Otherwise a bad result points to the first wrong tile, and any other
 /// callout to the last tile.
-fn shelf_column(shelf: &Shelf, note: &Note) -> i64 {
+fn shelf_index(shelf: &Shelf, note: &Note) -> Option<i64> {
     let wrong = shelf.tiles.iter().find(|tile| tile.kind == TileKind::Wrong && note.tone == Tone::Bad);
-    let index = note.offset.or(wrong.or(shelf.tiles.last()).map(|tile| tile.offset));
-    index.map_or(0, |index| index - shelf.folded as i64)
+    note.offset.or(wrong.or(shelf.tiles.last()).map(|tile| tile.offset))
 }

@@ -47,9 +47,8 @@ impl Cx<'_> {
             let is_cramped = text_width(&stamp.text, 13.0) > self.geometry.column_width() * count as f64;
             html! { <span class={classes!("dr-stamp", is_cramped.then_some("is-cramped"))} style={cell(from - first, count)}>{ &stamp.text }</span> }
         });
-        let is_taken = self.beside().is_some_and(|(note, _)| note.is_due);
         let slots = (log.end_offset.max(first)..axis.end.max(first + 1))
-            .filter(|offset| !is_taken && log.tiles.iter().all(|tile| tile.offset != *offset))
+            .filter(|offset| log.tiles.iter().all(|tile| tile.offset != *offset))
             .map(|offset| html! { <i class="dr-slot" style={cell(offset - first, 1)} /> });
         let has_stamps = matches!(&self.ending.body, Body::Log(log) if !log.stamps.is_empty());
         let before = first.min(log.end_offset) - log.start_offset;
@@ -143,8 +142,13 @@ impl Cx<'_> {
             let (column, is_folded) = self.pin_column(pin);
             html! { <i class={classes!("dr-pole", pin_class(pin), is_folded.then_some("is-folded"))} style={format!("{};{}", cell(column, 1), self.slide(pin))} /> }
         });
-        let lines =
-            [self.row, self.premise, self.ending].into_iter().flat_map(|row| self.flags(row)).map(|it| it.line + 1);
+        // If the labels move to another replica, every replica leaves room for them, so that no row moves or gives it away.
+        let [premise, ending] =
+            self.props.extremes.each_ref().map(|it| Vec::from_iter(it.rows.iter().filter(|row| has_flags(row))));
+        let have_moved = !premise.iter().map(|row| &row.id).eq(ending.iter().map(|row| &row.id));
+        let others = premise.into_iter().chain(ending).filter(|_| have_moved);
+        let rows = [self.row, self.premise, self.ending].into_iter().chain(others);
+        let lines = rows.flat_map(|row| self.flags(row)).map(|it| it.line + 1);
         let flags = self.flags(self.row).into_iter().map(|Flag { pin, line, from, to, points_left }| {
             let inner = self.geometry.width - 2.0 * self.geometry.padding;
             let side = if points_left { format!("left:{from:.0}px") } else { format!("right:{:.0}px", inner - to) };
@@ -164,7 +168,7 @@ impl Cx<'_> {
         let inner = (geometry.width - 2.0 * geometry.padding).max(0.0);
         // A past pin never moves, so it chooses first.
         let (past, present): (Vec<&Pin>, Vec<&Pin>) = log.pins.iter().partition(|pin| pin.is_past);
-        for pin in past.into_iter().chain(present).filter(|_| log.has_flags) {
+        for pin in past.into_iter().chain(present).filter(|pin| log.has_flags && !pin.text.is_empty()) {
             let x = match self.pin_column(pin) {
                 (-1, _) => geometry.x(0.0) - (geometry.before - FOLD_PX).max(0.0),
                 (column, is_folded) => geometry.x(column as f64) + if is_folded { FOLD_PX } else { 0.0 },
@@ -266,6 +270,10 @@ impl Cx<'_> {
             </div>
         }
     }
+}
+
+fn has_flags(row: &Row) -> bool {
+    matches!(&row.body, Body::Log(log) if log.has_flags && log.pins.iter().any(|pin| !pin.text.is_empty()))
 }
 
 fn pin_class(pin: &Pin) -> Option<&'static str> {

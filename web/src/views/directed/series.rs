@@ -2,11 +2,11 @@
 
 use std::fmt::Write;
 
-use lab_lessons::directed::picture::{Band, Body, Period, Plot, Row, Shade, duration};
+use lab_lessons::directed::picture::{Band, Body, Note, Period, Plot, Row, Shade, duration};
 use lab_picture::Order;
 use yew::prelude::*;
 
-use super::{Cx, geometry::text_width, tone_class};
+use super::{Cx, geometry::text_width};
 
 impl Cx<'_> {
     /// Returns the distances of the time axis's ends from the picture's left edge.
@@ -28,6 +28,12 @@ impl Cx<'_> {
         format!("--from:{:.0}px;--length:{:.0}px", from - self.geometry.padding, to - from)
     }
 
+    /// Returns the callouts on an event, each with its milliseconds since the premise.
+    fn moments(&self) -> impl Iterator<Item = (&Note, u64)> {
+        let notes = self.row.notes.iter().filter(|note| note.number.is_some());
+        notes.filter_map(|note| Some((note, note.at.ms_since(self.props.span?.0))))
+    }
+
     pub(super) fn plot(&self, plot: &Plot) -> Html {
         let of = |row: &'_ Row| if let Body::Plot(plot) = &row.body { Some(plot.clone()) } else { None };
         let previous = self.previous().and_then(|(name, row)| Some((name, of(row)?)));
@@ -45,13 +51,13 @@ impl Cx<'_> {
         };
         let line = points(plot);
         let area = plot.points.last().map(|(ms, _)| format!("0,100 {line}{:.1},100", x(*ms)));
-        let dot = |(ms, value): &(u64, i64), class: Classes| {
-            html! { <b {class} style={format!("left:{:.1}%;height:{:.1}%", x(*ms), height(*value))} /> }
-        };
-        let stems = self.row.notes.iter().filter(|note| note.is_due && note.number.is_some()).filter_map(|note| {
-            let at_ms = note.at.ms_since(self.props.span?.0);
-            let point = plot.points.iter().find(|(ms, _)| *ms >= at_ms).or(plot.points.last())?;
-            Some(dot(point, classes!("dr-stem", tone_class(note.tone))))
+        let dot = |(ms, value): &(u64, i64)| html! { <b style={format!("left:{:.1}%;height:{:.1}%", x(*ms), height(*value))} /> };
+        // The marks lie on the whole curve, so that a callout has its place before the curve gets there.
+        let whole = ending.as_ref().filter(|_| has_started).unwrap_or(plot);
+        let moments = self.moments().filter_map(|(note, at_ms)| {
+            let (ms, value) = whole.points.iter().find(|(ms, _)| *ms >= at_ms).or(whole.points.last())?;
+            let style = format!("left:{:.1}%;bottom:{:.1}%", x(*ms), height(*value));
+            Some(html! { <em class="dr-subject" {style} data-subject={self.instant(note.at)} /> })
         });
         let last = |plot: &Plot| plot.points.last().map(|(_, value)| *value);
         let now = last(plot).map(|value| (value, html! { <b>{ format!("Now {value}") }</b> }));
@@ -75,9 +81,10 @@ impl Cx<'_> {
                         <polygon points={area} />
                         if let Some((_, plot)) = &previous { <polyline class="is-previous" points={points(plot)} /> }
                         <polyline points={line} />
+                        <polyline class="is-reserved" points={points(whole)} />
                     </svg>
-                    { plot.points.last().map(|point| dot(point, Classes::new())) }
-                    <>{ for stems }</>
+                    { plot.points.last().map(dot) }
+                    <>{ for moments }</>
                     if let Some((value, tag)) = first { <span style={format!("--height:{:.1}%", height(value))}>{ tag }</span> }
                 </div>
                 <div class="dr-tags">{ for stack }<i style={format!("flex:{}", tags.last().map_or(0, |(value, _)| *value))} /></div>
@@ -117,9 +124,14 @@ impl Cx<'_> {
                 </div>
             }
         };
+        let moment = |(note, at_ms): (&Note, u64)| {
+            let share = at_ms as f64 / all.first().map_or(0, |band| band.length_ms).max(1) as f64;
+            html! { <em class="dr-subject" style={format!("--share:{share:.3}")} data-subject={self.instant(note.at)} /> }
+        };
         html! {
             <div class="dr-chart" style={self.time_style()} aria-hidden="true">
                 { for bands.iter().zip(all).map(band) }
+                { for self.moments().map(moment) }
                 { times(started.map(|band| band.length_ms), None) }
             </div>
         }

@@ -10,7 +10,6 @@ use std::rc::Rc;
 use lab_lessons::Part;
 use lab_picture::{
     frame::Frame,
-    rows::Note,
     system::{Station, System},
 };
 use lab_runtime::view::ClusterView;
@@ -36,8 +35,6 @@ pub(crate) struct SystemProps {
     pub frame: Rc<Frame>,
     /// The parts that are highlighted or pointed at.
     pub lit: Vec<Part>,
-    #[prop_or_default]
-    pub notes: Vec<Note>,
     /// The buttons and details of actors, by their names.
     #[prop_or_default]
     pub extras: Vec<(String, Html)>,
@@ -95,20 +92,14 @@ impl Drawing<'_> {
 }
 
 impl Cx<'_> {
-    /// Draws the row that is a system. Its callouts follow it, and their numbers stand on the parts that they name.
+    /// Draws the row that is a system.
     pub(super) fn system(&self, system: &Rc<System>) -> Html {
-        let notes = &self.row.notes;
-        let list = |is_numbered: bool| {
-            let listed = notes.iter().filter(|note| note.number.is_some() == is_numbered);
-            let note = |note: &Note| html! { <div class={classes!((!note.is_due).then_some("is-reserved"))}>{ self.note(note) }</div> };
-            html! { <div>{ for listed.map(note) }</div> }
-        };
         let controls = self.props.controls.iter().filter(|(id, _)| *id == self.row.id).map(|(_, it)| it.clone());
         let frame = self.props.frame.clone().unwrap_or_default();
         html! {
             <key={self.row.id.clone()}>
-                <SystemView system={system.clone()} {frame} lit={Vec::from_iter(self.props.pointed.clone())} notes={notes.clone()} />
-                <div class="sy-notes">{ list(false) }{ list(true) }{ for controls }</div>
+                <SystemView system={system.clone()} {frame} lit={Vec::from_iter(self.props.pointed.clone())} />
+                <div class="sy-buttons">{ for controls }</div>
             </>
         }
     }

@@ -15,7 +15,7 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::{routes::Route, step::Sheet};
+use super::routes::Route;
 use crate::{
     base::icon::Glyph,
     state::{
@@ -107,12 +107,7 @@ impl Moving<'_> {
         self.flight.is_pulse.then(|| format!("opacity:{:.2}", 1.0 - self.share * self.share))
     }
 
-    pub(super) fn draw(
-        &self,
-        view: Option<&ClusterView>,
-        choose: Option<&UiDispatcher>,
-        sheet: Option<&Sheet<'_>>,
-    ) -> Html {
+    pub(super) fn draw(&self, view: Option<&ClusterView>, choose: Option<&UiDispatcher>) -> Html {
         let transfer = &self.flight.transfer;
         let Some((class, content)) = self.content(view) else { return Html::default() };
 
@@ -136,7 +131,6 @@ impl Moving<'_> {
         let class = classes!(
             "mo-flight",
             class,
-            sheet.and_then(|sheet| sheet.passage(self.flight, (x, y))),
             transfer.is_lost.then_some("is-lost"),
             transfer.is_encrypted.then_some("is-encrypted")
         );

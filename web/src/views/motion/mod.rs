@@ -13,6 +13,7 @@ mod wires;
 
 use std::rc::Rc;
 
+use gloo::events::EventListener;
 use lab_lessons::directed::Surroundings;
 use lab_picture::{
     activity::Channel,
@@ -75,10 +76,20 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
     let layer = use_node_ref();
     let size = use_size(&layer);
     let places = use_state_eq(Rc::<Places>::default);
-    use_effect_with((props.revision, size), {
+    let measure = {
         let layer = layer.clone();
         let places = places.setter();
-        move |_| layer.cast::<Element>().iter().for_each(|layer| places.set(Rc::new(Places::measure(layer))))
+        move || layer.cast::<Element>().iter().for_each(|layer| places.set(Rc::new(Places::measure(layer))))
+    };
+    use_effect_with((props.revision, size), {
+        let measure = measure.clone();
+        move |_| measure()
+    });
+    // Parts that have glided are now in their places.
+    use_effect_with(layer.clone(), move |layer| {
+        let parent = layer.cast::<Element>().and_then(|layer| layer.parent_element());
+        let listener = parent.map(|parent| EventListener::new(&parent, "animationend", move |_| measure()));
+        move || drop(listener)
     });
     let redraw = use_force_update();
     use_effect_with(lab.clone(), |lab| lab.on_motion(Callback::from(move |()| redraw.force_update())));
@@ -104,7 +115,8 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
                 own.chain(through_gate(&places, flight)).collect()
             }
         };
-        moving.extend(routes.into_iter().map(|route| Moving { flight, route, share: *share }));
+        let share = sheet.as_ref().map_or(*share, |sheet| sheet.progress(&frame, flight, *share));
+        moving.extend(routes.into_iter().map(|route| Moving { flight, route, share }));
     }
 
     let (class, areas, wires) = match &props.routing {
@@ -128,7 +140,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
         <div class={classes!("mo-layer", class, props.choose.is_some().then_some("is-still"))} style={format!("--width:{}px", size.0)} ref={layer} aria-hidden="true">
             { areas }
             <svg><g>{ wires }</g><g>{ for moving.iter().map(Moving::trail) }</g></svg>
-            <>{ for moving.iter().map(|it| it.draw(props.view.as_deref(), props.choose.as_ref(), sheet.as_ref())) }</>
+            <>{ for moving.iter().map(|it| it.draw(props.view.as_deref(), props.choose.as_ref())) }</>
             <>{ countdowns }</>
         </div>
     }

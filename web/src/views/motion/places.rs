@@ -19,7 +19,7 @@ pub(crate) struct Bounds {
 
 impl Bounds {
     /// Returns the function that measures an element from the corner of `layer`.
-    pub fn within(layer: &Element) -> impl Fn(&Element) -> Self {
+    pub fn within(layer: &Element) -> impl Fn(&Element) -> Self + use<> {
         let origin = layer.get_bounding_client_rect();
         // A very large window zooms the page.
         let scale = f64::from(layer.client_width()) / origin.width().round().max(1.0);
@@ -45,6 +45,10 @@ pub(super) struct Places {
     named: Vec<(String, Bounds)>,
     /// The cards of the controllers, which a wire between two others must avoid.
     pub voters: Vec<Bounds>,
+    /// The rows of a step's picture, which a wire between two others passes.
+    pub rows: Vec<Bounds>,
+    /// Those of them that have a column for each record, and so a track for such a wire.
+    pub grids: Vec<Bounds>,
 }
 
 impl Places {
@@ -61,8 +65,15 @@ impl Places {
             let names = element.get_attribute("data-place").filter(|_| place.right > place.left).unwrap_or_default();
             places.extend(names.split_whitespace().map(|name| (name.to_owned(), place)));
         }
-        let voters = layer.parent_element().into_iter().flat_map(|parent| select(&parent, ".mp-voter"));
-        Self { named: places, voters: voters.map(|voter| measure(&voter)).collect() }
+        let all = |selector: &str| {
+            layer.parent_element().iter().flat_map(|parent| select(parent, selector)).map(|it| measure(&it)).collect()
+        };
+        Self {
+            named: places,
+            voters: all(".mp-voter"),
+            rows: all(":scope > .dr-row, .dr-talk"),
+            grids: all(":scope > .dr-grid"),
+        }
     }
 
     fn all(&self, place: &Place) -> impl DoubleEndedIterator<Item = Bounds> {

@@ -13,7 +13,7 @@ const CLEARANCE: f64 = 7.0;
 const BUS: f64 = 8.0;
 /// Logs up to this height stand closer together.
 const LOW_LOG: f64 = 40.0;
-const CURVE_POINTS: u32 = 8;
+const CURVE_POINTS: u32 = 16;
 
 #[derive(Clone, PartialEq)]
 pub(crate) struct Route(pub Vec<Point>);
@@ -106,7 +106,7 @@ fn distance(a: Point, b: Point) -> f64 {
 }
 
 /// Returns a curve that leaves `from` and reaches `to` horizontally.
-fn curve(from: Point, to: Point) -> impl Iterator<Item = Point> {
+pub(super) fn curve(from: Point, to: Point) -> impl Iterator<Item = Point> {
     (0..=CURVE_POINTS).map(move |index| {
         let t = f64::from(index) / f64::from(CURVE_POINTS);
         (mix(from, to, t * (1.5 - 1.5 * t + t * t)).0, mix(from, to, t * t * (3.0 - 2.0 * t)).1)

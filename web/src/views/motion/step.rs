@@ -1,8 +1,15 @@
 //! The wires and routes between the rows of a directed step.
+//!
+//! An actor beside the rows has a wire across the gap, and a row has a straight one to the rows that it feeds. Everything
+//! else, and every record between two rows, takes the straight way.
 
-use lab_lessons::directed::{Leg, Link, LinkKind, Surroundings, places::COUNTDOWN};
+use lab_lessons::directed::{
+    Leg, Link, LinkKind, Surroundings,
+    places::{COUNTDOWN, ROWS},
+};
 use lab_picture::{
-    frame::{Countdown, Flight},
+    activity::Channel,
+    frame::{Countdown, Flight, Frame},
     place::{Place, Spot},
 };
 use yew::prelude::*;
@@ -10,18 +17,16 @@ use yew::prelude::*;
 use super::{
     places::{Bounds, Places, Point},
     ring,
-    routes::Route,
+    routes::{Route, curve},
 };
 use crate::views::widgets::style::NARROW_PX;
 
-/// The distances from the rows at which wires run: in a wide picture with a gutter, and in any other.
-const TRACKS_PX: [[f64; 3]; 2] = [[22.0, 34.0, 46.0], [8.0, 12.0, 16.0]];
-/// The same on the left of the rows, in a wide picture and in a narrow one.
-const LEFT_TRACK_PX: [f64; 2] = [14.0, 5.0];
-/// The distance from a part at which its wire passes its neighbours.
+/// The space between two countdowns, and half the straight end of a curved wire.
 const GAP_PX: f64 = 4.0;
-/// The distance from a part's edge at which records leave it, clear of the wire that brings them.
+/// The distance from a part's edge at which a wire begins inside it.
 const OUTLET_PX: f64 = 13.0;
+/// The distance between two upright wires that pass the same row.
+const TRACK_PX: f64 = 11.0;
 /// The distance from the sides of a large part at which a flight begins or ends.
 const INSET_PX: f64 = 26.0;
 /// The radius of a part's corners, by which the bridge between two parts overlaps each.
@@ -30,20 +35,29 @@ const CORNER_PX: f64 = 16.0;
 const COUNTDOWN_PX: f64 = 180.0;
 /// In less space, its words would reach into the first row, so it shows only its time.
 const WORDED_PX: f64 = 125.0;
+/// The share of a hop by which the nearer of two copies of a record leaves later.
+const STAGGER: f64 = 0.3;
 
 /// The wires of a step's picture. Both what is drawn and what travels take their course from `laid`.
 pub(super) struct Sheet<'a> {
     surroundings: &'a Surroundings,
     places: &'a Places,
     width: f64,
-    /// The course of each link that is a wire.
-    laid: Vec<Option<Route>>,
+    /// The course of each link that is drawn as a wire.
+    laid: Vec<Option<Course>>,
+}
+
+enum Course {
+    /// Records follow it.
+    Carrying(Route),
+    /// It only shows which rows are joined.
+    Upright(Route),
 }
 
 impl<'a> Sheet<'a> {
     pub fn new(surroundings: &'a Surroundings, places: &'a Places, width: f64) -> Self {
         let mut sheet = Self { surroundings, places, width, laid: Vec::new() };
-        sheet.laid = surroundings.links.iter().zip(sheet.tracks()).map(|(link, x)| sheet.lay(link, x)).collect();
+        sheet.laid = surroundings.links.iter().map(|link| sheet.lay(link)).collect();
         sheet
     }
 
@@ -51,104 +65,118 @@ impl<'a> Sheet<'a> {
         self.width < NARROW_PX
     }
 
-    /// Returns the line beside the rows on which each link runs. Wires that fan out or in share one, and others keep apart.
-    fn tracks(&self) -> Vec<f64> {
-        let links = &self.surroundings.links;
-        let tracks =
-            TRACKS_PX[usize::from(self.is_narrow() || !self.surroundings.has_gutter)].map(|it| self.width + it);
-        let bundle = |link: &Link| {
-            let first = links.iter().find(|it| it.kind == link.kind && it.from == link.from)?;
-            links.iter().position(|it| it.kind == link.kind && it.to == first.to)
+    fn ends(&self, link: &Link) -> Option<[Bounds; 2]> {
+        Some([self.places.get(&link.from)?, self.places.get(&link.to)?])
+    }
+
+    fn is_beside(&self, part: Bounds) -> bool {
+        self.places.get(&ROWS).is_some_and(|rows| part.right <= rows.left || rows.right <= part.left)
+    }
+
+    /// Returns the box of the name of the row that `place` is, if that stands before the row's records.
+    fn head(&self, place: &Place) -> Option<Bounds> {
+        let Place::Row(row, Spot::Whole) = place else { return None };
+        let whole = self.places.get(place)?;
+        self.places.get(&Place::Row(row.clone(), Spot::Head)).filter(|head| head.right < whole.x())
+    }
+
+    fn lay(&self, link: &Link) -> Option<Course> {
+        let [from, to] = self.ends(link)?;
+        match (link.kind, self.is_beside(from), self.is_beside(to)) {
+            (LinkKind::InSync | LinkKind::Replicate, ..) | (_, true, true) => None,
+            (LinkKind::Holds, ..) => {
+                let x = from.right - OUTLET_PX;
+                (from.top < to.top).then(|| Course::Carrying(Route(vec![(x, from.bottom), (x, to.top)])))
+            }
+            (_, true, false) => self.across(from, &link.to).map(Course::Carrying),
+            (_, false, true) => self.across(to, &link.from).map(|it| Course::Carrying(it.reversed())),
+            (LinkKind::Write | LinkKind::Fetch, ..) => self.upright(link).map(Course::Upright),
+            (LinkKind::Control, ..) => self.upright(link).map(Course::Carrying),
+            _ => None,
+        }
+    }
+
+    /// Returns the wire from an `actor` beside the rows to the part at `place`, unless other parts lie between them.
+    fn across(&self, actor: Bounds, place: &Place) -> Option<Route> {
+        let part = self.places.get(place)?;
+        let rows = self.places.get(&ROWS)?;
+        let [start, border, end] = if actor.x() < rows.x() {
+            [actor.right, rows.left, part.left]
+        } else {
+            [actor.left, rows.right, part.right]
         };
 
-        let mut taken: Vec<(Option<usize>, f64, [f64; 2])> = Vec::new();
-        let mut lines = Vec::new();
-        for link in links {
-            let own = bundle(link);
-            if !matches!(link.kind, LinkKind::Write | LinkKind::Fetch | LinkKind::Membership) {
-                lines.push(-LEFT_TRACK_PX[usize::from(self.is_narrow())]);
-            } else if let Some((_, x, _)) = taken.iter().find(|it| it.0 == own) {
-                lines.push(*x);
-            } else {
-                let courses = links.iter().filter(|it| bundle(it) == own).filter_map(|it| self.lay(it, tracks[0]));
-                let [top, bottom] = courses
-                    .flat_map(|it| it.0)
-                    .fold([f64::MAX, 0.0], |[top, bottom], (_, y)| [y.min(top), y.max(bottom)]);
-                let is_free = |x: &f64| {
-                    taken.iter().all(|(_, other, span)| (other - x).abs() > 1.0 || span[1] < top || bottom < span[0])
-                };
-                let x = tracks.into_iter().find(is_free).unwrap_or(tracks[2]);
-                taken.push((own, x, [top, bottom]));
-                lines.push(x);
+        // Wires from several actors meet a row at different heights.
+        let middle = self.head(place).unwrap_or(part).y();
+        let y = match actor.y() - middle {
+            offset if offset.abs() < OUTLET_PX => actor.y(),
+            offset if self.head(place).is_some() => {
+                middle + (offset / 8.0).clamp(-2.0 * OUTLET_PX, 2.0 * OUTLET_PX).round()
             }
-        }
-        lines
+            _ => middle,
+        };
+
+        let neck = border + (start - border).signum() * GAP_PX * 2.0;
+        let points = curve((start, actor.y()), (neck, y)).chain([(end, y)]);
+        ((end - border).abs() < INSET_PX).then(|| Route(points.collect()))
     }
 
-    /// Returns the course of `link`, from the edge of one part to that of the other. Beside the rows, it runs at `x`.
-    fn lay(&self, link: &Link, x: f64) -> Option<Route> {
-        let from = self.places.get(&link.from)?;
-        let to = self.places.get(&link.to)?;
-        let down = |x: f64, above: Bounds, below: Bounds| Route(vec![(x, above.bottom), (x, below.top)]);
-        match link.kind {
-            LinkKind::InSync => None,
-            LinkKind::Holds => (from.top < to.top).then(|| down(from.right - OUTLET_PX, from, to)),
-            LinkKind::Drop => Some(down(from.x(), self.part(&link.from)?, self.part(&link.to)?)),
-            _ => {
-                let is_passed_on = matches!(link.kind, LinkKind::Write | LinkKind::Fetch);
-                let has_input = self.surroundings.links.iter().any(|it| it.to == link.from && !it.kind.is_left());
-                let has_output = is_passed_on && self.surroundings.links.iter().any(|it| it.from == link.to);
-                let is_low = is_passed_on && (has_input || link.kind == LinkKind::Fetch);
-                let exit = if is_low { (from.bottom - OUTLET_PX).max(from.y() + GAP_PX) } else { from.y() };
-                let entry = if has_output { to.y() - GAP_PX } else { to.y() };
-
-                let mut points = self.stub(&link.from, from, (x, exit), to.y());
-                points.extend(self.stub(&link.to, to, (x, entry), from.y()).into_iter().rev());
-                Some(Route(points))
-            }
-        }
+    /// Returns the rows that lie between the ends of `link`.
+    fn passed_rows(&self, link: &Link) -> Vec<Bounds> {
+        let Some([from, to]) = self.ends(link) else { return Vec::new() };
+        let is_between = |row: &Bounds| from.bottom.min(to.bottom) <= row.top && row.bottom <= from.top.max(to.top);
+        self.places.rows.iter().copied().filter(is_between).collect()
     }
 
-    /// Returns the stretch from the `part` at `place` to a point beside the rows. If a neighbour may be in its way, it takes
-    /// the gap between the rows, on the side of the height `towards`.
-    fn stub(&self, place: &Place, part: Bounds, (x, y): Point, towards: f64) -> Vec<Point> {
-        let (side, margin) = if x < 0.0 { (part.left, part.left) } else { (part.right, self.width - part.right) };
-        if margin < INSET_PX {
-            return vec![(side, y), (x, y)];
-        }
+    /// Returns the straight wire between two rows. It passes other rows between their names and their records.
+    fn upright(&self, link: &Link) -> Option<Route> {
+        let [from, to] = self.ends(link)?;
+        let passed = self.passed_rows(link);
+        let mut bundle = self
+            .surroundings
+            .links
+            .iter()
+            .filter(|it| it.kind == link.kind && (it.from == link.from || it.to == link.to));
 
-        // In a narrow picture, the messages are below their parties.
-        let is_party = self.is_narrow() && matches!(place, Place::Row(_, Spot::Left | Spot::Right));
-        let (edge, gap) = if is_party || towards < part.top { (part.top, -GAP_PX) } else { (part.bottom, GAP_PX) };
-        vec![(part.x(), edge), (part.x(), edge + gap), (x, edge + gap)]
-    }
-
-    /// Returns the box of the part in which `place` lies.
-    fn part(&self, place: &Place) -> Option<Bounds> {
-        match place {
-            Place::Row(row, Spot::Column(_) | Spot::Head | Spot::Inbox) => {
-                self.places.get(&Place::Row(row.clone(), Spot::Whole))
+        let [left, right] = [from.left.max(to.left), from.right.min(to.right)];
+        let track = self
+            .head(&link.to)
+            .or_else(|| self.head(&link.from))
+            .map(|head| head.right - TRACK_PX * (passed.len() as f64 - 0.3));
+        let track = track.filter(|_| passed.iter().all(|row| self.places.grids.contains(row)));
+        let x = match track.filter(|x| (left + OUTLET_PX..right - OUTLET_PX).contains(x)) {
+            Some(x) => x,
+            // Without that track, a wire to only the nearest of several rows would seem to leave out the others.
+            None if right - left > 2.0 * OUTLET_PX && bundle.all(|it| self.passed_rows(it).is_empty()) => {
+                if right - left > self.width / 2.0 { right - INSET_PX } else { left.midpoint(right) }
             }
-            _ => self.places.get(place),
-        }
+            None => return None,
+        };
+
+        // A wire that passes rows begins with a dot inside its own, unless that is an actor.
+        let inset = if !passed.is_empty() && self.head(&link.from).is_some() { OUTLET_PX } else { 0.0 };
+        let [start, end] =
+            if from.top < to.top { [from.bottom - inset, to.top] } else { [from.top + inset, to.bottom] };
+        Some(Route(vec![(x, start), (x, end)]))
     }
 
     pub fn wires(&self) -> Html {
-        let wire = |(link, route): (&Link, &Option<Route>)| {
-            let route = route.as_ref()?;
+        let wire = |(link, course): (&Link, &Option<Course>)| {
+            let (Course::Carrying(route) | Course::Upright(route)) = course.as_ref()?;
             let kind = match link.kind {
                 LinkKind::Write | LinkKind::Feed => "is-write",
-                LinkKind::Fetch => "is-read",
-                LinkKind::Drop => "is-drop",
+                LinkKind::Fetch | LinkKind::Replicate => "is-read",
                 LinkKind::Control | LinkKind::Membership => "is-control",
                 LinkKind::Holds | LinkKind::InSync => "is-inner",
             };
-            // The mark of a cut stands on the stretch that no other wire shares.
-            let (x, y) = route.at(1.0 - if link.kind.is_left() { GAP_PX } else { OUTLET_PX } / route.length());
+            let passes_rows = matches!(course, Some(Course::Upright(_))) && !self.passed_rows(link).is_empty();
+            let source = route.at(0.0);
+            let (x, y) = route.at(1.0 - (2.0 * OUTLET_PX / route.length()).min(0.5));
             Some(html! {
                 <g class={classes!("mo-wire", kind, link.is_silent.then_some("is-silent"))}>
                     <path class="mo-line" d={route.path()} /><path class="mo-arrow" d={route.arrowhead().path()} />
-                    if link.is_cut { <path class="mo-cross" d={format!("M{x:.0} {y:.0}m-6 -6l12 12m0 -12l-12 12")} /> }
+                    if passes_rows { <circle cx={source.0.to_string()} cy={source.1.to_string()} r="3" /> }
+                    if link.cut_from.is_some() { <path class="mo-cross" d={format!("M{x:.0} {y:.0}m-6 -6l12 12m0 -12l-12 12")} /> }
                 </g>
             })
         };
@@ -156,13 +184,12 @@ impl<'a> Sheet<'a> {
     }
 
     pub fn areas(&self) -> Html {
-        self.surroundings.links.iter().filter_map(|link| self.area(link)).collect()
+        self.surroundings.links.iter().filter_map(|link| self.area(link)).chain(self.cuts()).collect()
     }
 
     /// Draws the boundary of the ISR, or the bridge that makes a party and the row that it holds one shape.
     fn area(&self, link: &Link) -> Option<Html> {
-        let from = self.places.get(&link.from)?;
-        let to = self.places.get(&link.to)?;
+        let [from, to] = self.ends(link)?;
         let (class, top, bottom) = match link.kind {
             LinkKind::InSync => ("mo-isr", from.top, to.bottom),
             LinkKind::Holds if !self.is_narrow() => {
@@ -175,9 +202,26 @@ impl<'a> Sheet<'a> {
         Some(html! { <i class={classes!(class, (to.top < from.top).then_some("is-upwards"))} {style} /> })
     }
 
-    /// Returns the way of `flight`: its wires, and the stretches inside the parts at their ends.
+    /// Labels each row with the peers that it cannot reach, where no wire can show that.
+    fn cuts(&self) -> impl Iterator<Item = Html> {
+        self.places.rows.iter().filter_map(|row| {
+            let unlaid = self.surroundings.links.iter().zip(&self.laid).filter(|(_, course)| course.is_none());
+            let own = unlaid.filter(|(link, _)| self.places.get(&link.to) == Some(*row));
+            let mut peers = Vec::from_iter(own.filter_map(|(link, _)| link.cut_from.as_deref()));
+            peers.dedup();
+
+            let style = format!("right:{}px;top:{}px", self.width - row.right, row.top);
+            (!peers.is_empty())
+                .then(|| html! { <b class="mo-cut" {style}>{ format!("✕ Cut off from {}", peers.join(", ")) }</b> })
+        })
+    }
+
+    /// Returns the way of `flight`: the wires that carry it, and straight lines before, between and after them.
     pub fn route(&self, flight: &Flight) -> Option<Route> {
-        let from = self.places.get(&flight.from).or_else(|| self.part(&flight.from))?;
+        let whole = |place: &Place| {
+            if let Place::Row(row, _) = place { self.places.get(&Place::Row(row.clone(), Spot::Whole)) } else { None }
+        };
+        let from = self.places.get(&flight.from).or_else(|| whole(&flight.from))?;
         let to = self.places.get(&flight.to)?;
         if flight.is_within_row() {
             // The row draws the wire, between the sides that face each other.
@@ -186,39 +230,39 @@ impl<'a> Sheet<'a> {
         }
 
         let mut points = Vec::new();
-        for Leg { link, is_backwards } in self.surroundings.way(flight)? {
-            let wire = self.laid[link].clone()?;
-            if let (Some(via), Some(&arrival)) = (&flight.via, points.last()) {
-                let bounds = self.places.get(via)?;
-                points.extend([arrival, wire.0[0]].into_iter().flat_map(|end| inside(via, bounds, end)));
+        for (index, Leg { link, is_backwards }) in self.surroundings.way(flight)?.into_iter().enumerate() {
+            let via = flight.via.as_ref().filter(|_| index > 0).and_then(|via| self.places.get(via));
+            points.extend(via.filter(|via| !self.is_beside(*via)).map(|via| (via.x(), via.y())));
+            if let Some(Course::Carrying(wire)) = &self.laid[link] {
+                points.extend(if is_backwards { wire.clone().reversed().0 } else { wire.0.clone() });
             }
-            points.extend(if is_backwards { wire.reversed().0 } else { wire.0 });
         }
-        if flight.is_pulse {
+        if flight.is_pulse && !points.is_empty() {
             return Some(Route(points));
         }
 
-        let mut first = inside(&flight.from, from, points[0]);
-        first.reverse();
-        let last = inside(&flight.to, to, points[points.len() - 1]);
-        Some(Route([first, points, last].concat()))
+        let start = door(&flight.from, from, points.first().copied().unwrap_or((to.x(), to.y())));
+        let end = door(&flight.to, to, points.last().copied().unwrap_or(start));
+        // From the party that holds a log, a record first descends at the log's new end, so that it passes over no other.
+        let is_from_above = matches!(flight.to, Place::Row(_, Spot::Column(_)))
+            && matches!(flight.from, Place::Row(_, Spot::Inbox | Spot::Right));
+        let corner = points.last().filter(|_| is_from_above).map(|(x, _)| (*x, end.1));
+        Some(Route([start].into_iter().chain(points).chain(corner).chain([end]).collect()))
     }
 
-    /// Returns the class that makes `flight` small enough to pass other parts at this point of its way.
-    pub fn passage(&self, flight: &Flight, (x, y): Point) -> Option<&'static str> {
-        let joins_columns = [&flight.from, &flight.to].iter().all(|it| matches!(it, Place::Row(_, Spot::Column(_))));
-        let holds = |place: &Place| {
-            let Some(part) = self.part(place) else { return false };
-            let is_level = part.top < y && y < part.bottom
-                || joins_columns && self.places.get(place).is_some_and(|it| (it.x() - x).abs() < 1.0);
-            matches!(place, Place::Row(..)) && is_level
+    /// Returns the share of its way that `flight` has covered. Of two copies of a record, the farther leaves first, so
+    /// that it passes an empty slot and does not seem to come from there.
+    pub fn progress(&self, frame: &Frame, flight: &Flight, share: f64) -> f64 {
+        let distance = |it: &Flight| Some((self.places.get(&it.to)?.y() - self.places.get(&it.from)?.y()).abs());
+        let is_copy = |it: &&Flight| it.transfer.channel == Channel::Replicate && it.from == flight.from;
+        let others = Vec::from_iter(frame.travelling().filter(is_copy).filter(|it| *it != flight).map(distance));
+
+        let delay = match () {
+            () if !is_copy(&flight) || others.is_empty() => return share,
+            () if others.iter().any(|other| *other > distance(flight)) => STAGGER,
+            () => 0.0,
         };
-        match () {
-            () if x >= self.width - 1.0 => Some("is-beside"),
-            () if x <= 0.0 => Some("is-before"),
-            () if flight.is_within_row() || holds(&flight.from) || holds(&flight.to) => None,
-            () => Some("is-between"),
-        }
+        ((share - delay) / (1.0 - STAGGER)).clamp(0.0, 1.0)
     }
 
     /// Draws as many countdowns as fit into the free space above the rows, where they cover nothing.
@@ -241,18 +285,14 @@ impl<'a> Sheet<'a> {
     }
 }
 
-/// Returns the stretch from a wire's end at `(x, y)` to `place`, which has these `bounds`.
-fn inside(place: &Place, bounds: Bounds, (x, y): Point) -> Vec<Point> {
+/// Returns the point at which a flight leaves or reaches `place`, which has these `bounds`, on its way to or from `other`.
+fn door(place: &Place, bounds: Bounds, other: Point) -> Point {
+    let within = |inset: f64| (other.0.min(bounds.right - inset)).max(bounds.left + inset);
     match place {
-        Place::Row(_, Spot::Column(_)) => {
-            // From above, a record first descends at the log's new end, so that it passes over no stored record.
-            let corner = if y < bounds.y() { (x, bounds.y()) } else { (bounds.x(), y) };
-            vec![corner, (bounds.x(), bounds.y())]
-        }
-        Place::Row(_, Spot::Inbox) if y > bounds.bottom => vec![(x, bounds.y())],
-        // An actor is too small to hold a record beside its name.
-        Place::Row(_, Spot::Inbox | Spot::Head) | Place::Node(_) | Place::Quorum | Place::Above(_) => Vec::new(),
-        _ if (bounds.left + 1.0..bounds.right).contains(&x) => vec![(x, bounds.y())],
-        _ => vec![(if x < bounds.x() { x + INSET_PX } else { x - INSET_PX }, y)],
+        Place::Row(_, Spot::Column(_)) => (bounds.x(), bounds.y()),
+        Place::Row(_, Spot::Head) => (within(0.0), bounds.y()),
+        Place::Row(_, Spot::Inbox | Spot::Whole) => (within(INSET_PX), bounds.y()),
+        // A card is too small to hold a record beside its name.
+        _ => (within(0.0), other.1.min(bounds.bottom).max(bounds.top)),
     }
 }

@@ -90,7 +90,7 @@ pub(super) fn Stage(props: &StageProps) -> Html {
             <div class="hide"><HealthLine snapshot={snapshot.clone()} focus={about} /></div>
             <WholeMirror snapshot={snapshot.clone()} />
             if own(&lesson, course).is_some() || course.showing {
-                <MovingPicture key={course.step} {picture} surroundings={view.surroundings.clone()} />
+                <MovingPicture key="picture" step={course.step} {picture} surroundings={view.surroundings.clone()} />
                 <scrubber::Scrubber key="scrubber" snapshot={snapshot.clone()} view={view.clone()} is_covered={props.is_covered} />
             } else if let Some(success) = drawn_success(view) {
                 <MovingPicture picture={still(&success.picture, success.span)} surroundings={success.surroundings.clone()} />

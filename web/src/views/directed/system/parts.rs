@@ -31,18 +31,6 @@ impl Drawing<'_> {
         self.props.lit.iter().any(is_it).then_some("is-lit")
     }
 
-    /// Outlines the part `name` if a callout points to it, and adds the callouts' numbers.
-    fn spot(&self, name: &str) -> Html {
-        let notes = || self.props.notes.iter().filter(|note| note.is_due && note.item.as_deref() == Some(name));
-        let numbers =
-            notes().filter_map(|note| note.number.map(|it| html! { <b class={tone_class(note.tone)}>{ it }</b> }));
-        html! {
-            if let Some(last) = notes().next_back() {
-                <div class={classes!("dr-spot", "sy-spot", tone_class(last.tone))} aria-hidden="true">{ for numbers }</div>
-            }
-        }
-    }
-
     pub(super) fn actor(&self, actor: &Actor) -> Html {
         let Actor { name, party, .. } = actor;
         let clients = Vec::from_iter(actor.clients.iter().map(|(_, name)| name.as_str()));
@@ -71,7 +59,7 @@ impl Drawing<'_> {
         let weight = if only_writes { 2 } else { 3 + actor.tables.len() * 3 / 2 + 2 * actor.stages.len().min(2) };
         html! {
             <div key={name.clone()} class={classes!("dr-row", "dr-part", "sy-part", "sy-actor", tone_class(party.tone), lit)} style={format!("--weight:{weight}")}
-                data-part={party.part.clone()} data-place={part_place(self.index(name)).to_string()}>
+                data-part={party.part.clone()} data-place={part_place(self.index(name)).to_string()} data-subject={format!("{ROW}/{name}")}>
                 <div class="sy-contents" aria-hidden="true">
                     { title(party, &[]) }
                     <div class="sy-tables">{ for actor.tables.iter().map(table) }</div>
@@ -79,7 +67,6 @@ impl Drawing<'_> {
                     if !only_writes { <div class="sy-work" data-place={entrance}>{ work }</div> }
                 </div>
                 <>{ for extras }</>
-                { self.spot(name) }
             </div>
         }
     }
@@ -119,10 +106,9 @@ impl Drawing<'_> {
         let (kind, own) = part.split_once(':').unwrap_or_default();
         let state = if state.is_empty() && table.size > most { format!("{} rows", table.size) } else { state.clone() };
         html! {
-            <div class={classes!("sy-table", self.lit(&[kind], &[own]))} style={format!("--rows:{most}")} data-part={part.clone()}>
+            <div class={classes!("sy-table", self.lit(&[kind], &[own]))} style={format!("--rows:{most}")} data-part={part.clone()} data-subject={format!("{ROW}/{}", table.name)}>
                 <p><Glyph name={if kind == "table" { "external" } else { "memory" }} /><b>{ formatted(name) }</b><small>{ formatted(&state) }</small></p>
                 <ul>{ for table.rows.iter().skip(first).take(most).map(row) }</ul>
-                { self.spot(&table.name) }
             </div>
         }
     }
@@ -134,13 +120,13 @@ impl Drawing<'_> {
             Contents::Rows(table) => ("sy-shared", self.table(table)),
             Contents::Records(records, has_earlier) => {
                 let records = self.records(station, records, *has_earlier);
-                ("sy-log", html! { <>{ title(party, &station.pins) }{ records }{ self.spot(name) }</> })
+                ("sy-log", html! { <>{ title(party, &station.pins) }{ records }</> })
             }
         };
         let topic = name.rsplit_once('-').map_or(name.as_str(), |(topic, _)| topic);
         let lit = self.lit(&["partition", "topic", "queue"], &[name, topic]);
         html! {
-            <div class={classes!("dr-row", "dr-part", "sy-part", kind, station.is_minor.then_some("is-minor"), tone_class(party.tone), lit)} data-part={party.part.clone()} data-place={part_place(index).to_string()}>{ contents }</div>
+            <div class={classes!("dr-row", "dr-part", "sy-part", kind, station.is_minor.then_some("is-minor"), tone_class(party.tone), lit)} data-part={party.part.clone()} data-place={part_place(index).to_string()} data-subject={format!("{ROW}/{name}")}>{ contents }</div>
         }
     }
 

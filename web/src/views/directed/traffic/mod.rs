@@ -4,7 +4,7 @@ mod layout;
 
 use std::fmt::Write;
 
-use lab_lessons::directed::picture::{Note, Rate, Station, Traffic};
+use lab_lessons::directed::picture::{Rate, Station, Traffic};
 use yew::prelude::*;
 
 use self::layout::{End, Layout};
@@ -21,24 +21,9 @@ const MAX_PILE: i64 = 1000;
 
 impl Cx<'_> {
     pub(super) fn traffic(&self, traffic: &Traffic) -> Html {
-        let mut emphasis = Vec::new();
-        for Station { card, .. } in &traffic.stations {
-            let note = self.row.notes.iter().rfind(|note| note.is_due && note.item.as_ref() == Some(&card.name));
-            emphasis
-                .push((classes!(self.lit(&card.party.part), note.map(|_| "is-noted")), note.and_then(|it| it.number)));
-        }
+        let marks = |Station { card, .. }: &Station| (self.lit(&card.party.part), self.subject(&card.name));
+        let emphasis = Vec::from_iter(traffic.stations.iter().map(marks));
         html! { <TrafficView traffic={traffic.clone()} is_narrow={self.geometry.is_narrow} {emphasis} /> }
-    }
-
-    /// Returns the distance from the picture's left edge of the actor that `note` names.
-    pub(super) fn station_x(&self, traffic: &Traffic, note: &Note) -> f64 {
-        let width = self.geometry.width;
-        let layout = Layout { traffic, is_narrow: self.geometry.is_narrow, length: width, breadth: width };
-        let index = traffic.stations.iter().position(|it| Some(&it.card.name) == note.item.as_ref());
-        index.map_or(width / 2.0, |index| {
-            let (start, end) = layout.span(traffic.stations[index].stage);
-            layout.point(start.midpoint(end), layout.lane(index).0).0
-        })
     }
 }
 
@@ -46,8 +31,8 @@ impl Cx<'_> {
 struct Props {
     traffic: Traffic,
     is_narrow: bool,
-    /// The classes of each station, and the number of its callout.
-    emphasis: Vec<(Classes, Option<usize>)>,
+    /// The class of each station that the learner points at, and the name by which callouts find it.
+    emphasis: Vec<(Option<&'static str>, String)>,
 }
 
 #[component]
@@ -83,7 +68,7 @@ fn TrafficView(props: &Props) -> Html {
 }
 
 impl Layout<'_> {
-    fn station(&self, index: usize, (emphasis, callout): (Classes, Option<usize>)) -> Html {
+    fn station(&self, index: usize, (emphasis, subject): (Option<&'static str>, String)) -> Html {
         let station = &self.traffic.stations[index];
         let party = &station.card.party;
         let (middle, lane) = self.lane(index);
@@ -95,7 +80,7 @@ impl Layout<'_> {
         let aspect = if is_wide { width / 2.0 / height } else { width / (height - 40.0).max(20.0) };
         html! {
             <div class={classes!("tf-station", "dr-card", "dr-part", tone_class(party.tone), is_wide.then_some("is-wide"), emphasis)}
-                style={self.rectangle(span, (middle, size))} data-part={party.part.clone()} data-callout={callout.map(|it| it.to_string())}>
+                style={self.rectangle(span, (middle, size))} data-part={party.part.clone()} data-subject={subject}>
                 { who(party) }
                 if let Some(percent) = station.card.gauge { <span class="dr-gauge"><i style={format!("width:{percent}%")} /></span> }
                 { station.pile.map(|(waiting, most)| pile(waiting, most, aspect)) }
