@@ -2,6 +2,7 @@
 //!
 //! Clients and controllers stand on opposite sides of the brokers, so no record passes a controller.
 
+mod bootstrap;
 mod cards;
 mod wires;
 
@@ -10,7 +11,10 @@ use std::fmt;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::{ClusterView, ProcessState};
 
-pub use self::wires::{Wire, WireState};
+pub use self::{
+    bootstrap::Discovery,
+    wires::{Wire, WireState},
+};
 use crate::{
     Order, cluster,
     frame::Timer,
@@ -51,6 +55,8 @@ pub enum Contents {
     Broker(Vec<Vec<Tile>>),
     /// The number of records that have not been acknowledged.
     Producer(u64),
+    /// A producer, with what it knows of the cluster.
+    Discovery(Discovery),
     /// The newest records that it has read.
     Consumer(Vec<Tile>),
 }
@@ -82,6 +88,7 @@ pub enum Control {
 /// | `brokers`, `orders`, `orders-0` | The brokers, with their replicas of that topic or partition |
 /// | `P1`, `A@b` | A client, which the lesson may place in a rack |
 /// | `high-watermark`, `cluster.id`, `advertised.listeners` | That value on each node |
+/// | `bootstrap.servers` | What each producer knows, and only the connections that it has from that |
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Selection {
     pub control: Option<Control>,
@@ -96,6 +103,8 @@ pub struct Selection {
     settings: Vec<String>,
     /// Whether each replica shows its own high watermark, rather than what the partition has committed.
     pub has_watermarks: bool,
+    /// Whether the producers are to be drawn by [`Nodes::add_discoveries`].
+    pub has_bootstrap: bool,
 }
 
 impl Selection {
@@ -117,9 +126,16 @@ impl Selection {
                 "observers" => this.control = Some(Control::Observers),
                 "brokers" => this.has_brokers = true,
                 "high-watermark" => this.has_watermarks = true,
+                "bootstrap.servers" => this.has_bootstrap = true,
                 "cluster.id" | "advertised.listeners" => this.settings.push(item.into()),
                 _ => this.add_part(item, view)?,
             }
+        }
+
+        let is_producer = |id: NodeId| view.producers().any(|it| it.id == id);
+        let has_others = this.control.is_some() || !this.clients.iter().all(|(id, _)| is_producer(*id));
+        if this.has_bootstrap && (has_others || this.partitions.is_empty() || this.clients.is_empty()) {
+            return Err("bootstrap.servers needs a topic or partition and a producer, and draws nothing else".into());
         }
         Ok(this)
     }
@@ -141,7 +157,7 @@ impl Selection {
         let partitions = cluster::headlines(view).into_iter().map(|it| it.partition.name);
         self.partitions.extend(partitions.filter(|it| it.topic == item || it.to_string() == item));
         if self.partitions.len() == before {
-            let keywords = "controllers, election, metadata, observers, brokers, high-watermark, cluster.id or advertised.listeners";
+            let keywords = "controllers, election, metadata, observers, brokers, high-watermark, bootstrap.servers, cluster.id or advertised.listeners";
             return Err(format!("{item:?} is not a topic, partition or client; write one of those, or {keywords}"));
         }
         self.has_brokers = true;
@@ -205,7 +221,7 @@ impl Node {
         match self.contents {
             Contents::Controller { .. } => Tier::Controllers,
             Contents::Broker(_) => Tier::Brokers,
-            Contents::Producer(_) | Contents::Consumer(_) => Tier::Clients,
+            Contents::Producer(_) | Contents::Discovery(_) | Contents::Consumer(_) => Tier::Clients,
         }
     }
 }
@@ -225,6 +241,7 @@ impl fmt::Display for Node {
                 logs.iter().filter_map(|log| log.last()).try_for_each(|it| write!(f, ", up to offset {}", it.offset))
             }
             Contents::Producer(waiting) => write!(f, ", {waiting} waiting"),
+            Contents::Discovery(discovery) => write!(f, ", {discovery}"),
             Contents::Consumer(read) => read.last().map_or(Ok(()), |it| write!(f, ", up to offset {}", it.offset)),
         }
     }

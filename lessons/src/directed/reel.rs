@@ -4,6 +4,7 @@
 //! between the rows, whose places they look up in `samples`. `stops` lists the instants at which the clock stands still,
 //! and `schedule` gives screen time to them and to the `waits` in between.
 
+mod bootstrap;
 mod ends;
 mod messages;
 mod nodes;

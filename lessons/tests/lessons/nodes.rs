@@ -1,5 +1,6 @@
 //! The row of nodes: its votes, majorities, positions and wires follow the engine.
 
+use lab_common::id::NodeId;
 use lab_lessons::{
     directed::{self, picture::Body},
     lesson,
@@ -7,6 +8,7 @@ use lab_lessons::{
 use lab_picture::{
     activity::Channel,
     nodes::{Contents, Nodes, Selection, WireState},
+    rows::Tone,
 };
 use lab_sim::sim::{Scenario, World};
 
@@ -63,10 +65,50 @@ fn a_fetch_wire_follows_the_consumer_and_does_not_answer_the_prediction() {
     assert_eq!(reads("rack"), [[WireState::CrossRack], [WireState::Working]]);
 }
 
+/// Returns each wire as its two ends, its channel and its state.
+fn connections(nodes: &Nodes) -> Vec<String> {
+    let name = |index: usize| &nodes.nodes[index].card.name;
+    nodes.wires.iter().map(|it| format!("{}-{} {:?} {:?}", name(it.from), name(it.to), it.channel, it.state)).collect()
+}
+
+/// Returns the leaders that the last producer knows, and the results of its records.
+fn knowledge(nodes: &Nodes) -> (Vec<i32>, Vec<Tone>) {
+    let Some(Contents::Discovery(known)) = nodes.nodes.last().map(|it| &it.contents) else { panic!("no producer") };
+    assert_eq!(known.servers, [(NodeId(1), "broker-1:9092".to_owned())]);
+    (
+        known.leaders.iter().filter_map(|(_, leader)| Some(leader.as_ref()?.0)).collect(),
+        known.records.iter().map(|(_, result)| *result).collect(),
+    )
+}
+
+#[test]
+fn a_producer_learns_every_leader_and_has_a_wire_to_one_only_after_sending() {
+    let [new, informed] = drawn("bootstrap-servers", "metadata");
+    assert_eq!(knowledge(&new), (vec![], vec![]));
+    assert_eq!(knowledge(&informed), (vec![1, 2, 3], vec![Tone::Plain]));
+
+    let [asking, stored] = drawn("bootstrap-servers", "direct");
+    assert_eq!(connections(&asking), ["P1-1 Other Working"]);
+    assert_eq!(connections(&stored), ["P1-1 Other Working", "P1-3 Write Working"]);
+    assert_eq!(knowledge(&stored).1, [Tone::Good]);
+}
+
+#[test]
+fn only_a_new_producer_needs_its_bootstrap_server() {
+    let [asking, after] = drawn("bootstrap-servers", "refused");
+    assert_eq!(connections(&asking), ["P1-1 Other Silent", "P1-3 Write Working", "P2-1 Other Silent"]);
+    assert_eq!(connections(&after), ["P1-1 Other Silent", "P1-3 Write Working", "P2-1 Other Unreachable"]);
+    assert_eq!(knowledge(&after), (vec![], vec![Tone::Bad]));
+}
+
 #[test]
 fn an_unknown_item_is_named() {
     let view = World::new(Scenario::parse("sandbox").expect("a scenario"), 1).view();
-    for (list, expected) in [("controllers,voters", "\"voters\" is not a topic"), ("A@x", "A@x names a rack")] {
+    for (list, expected) in [
+        ("controllers,voters", "\"voters\" is not a topic"),
+        ("A@x", "A@x names a rack"),
+        ("controllers,bootstrap.servers", "bootstrap.servers needs"),
+    ] {
         assert!(Selection::parse(list, &view).unwrap_err().starts_with(expected), "{list}");
     }
 }

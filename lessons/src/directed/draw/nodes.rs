@@ -3,11 +3,12 @@
 use lab_common::id::NodeId;
 use lab_picture::{
     activity::Channel,
-    nodes::{Nodes, Selection},
+    nodes::{Discovery, Nodes, Selection},
 };
 use lab_runtime::view::Headline;
+use lab_sim::sim::Scenario;
 
-use super::Context;
+use super::{Context, has, is_about};
 use crate::directed::{
     marks,
     picture::{Body, Party, Shelf, Tone},
@@ -34,6 +35,10 @@ impl Context<'_> {
 
     pub(super) fn nodes(&self, selection: &Selection) -> Body {
         let mut drawn = Nodes::of(selection, self.view, &self.plan.opening.view);
+        if selection.has_bootstrap {
+            drawn.add_discoveries(self.view, &|producer| self.discovery(selection, producer));
+        }
+
         // A marked line, or the broker that a consumer reads from, could answer the prediction.
         if self.direction.is_prediction() && !self.has_started {
             drawn.wires.retain(|wire| wire.channel != Channel::Read);
@@ -42,6 +47,38 @@ impl Context<'_> {
             }
         }
         self.renamed(drawn)
+    }
+
+    /// Returns what `producer` has learned and contacted since the lesson began.
+    fn discovery(&self, selection: &Selection, producer: &str) -> Discovery {
+        let mut leaders = Vec::from_iter(selection.partitions.iter().map(|partition| (partition.clone(), None)));
+        let mut contacted = Vec::new();
+        for fact in self.progress.evidence.facts() {
+            let is_learned = fact.name == "LeaderLearned" && has(fact, "client", producer);
+            let is_sent = fact.name == "BatchSent" && has(fact, "producer", producer);
+            if !is_learned && !is_sent {
+                continue;
+            }
+
+            let Some((_, leader)) = leaders.iter_mut().find(|(it, _)| is_about(fact, it)) else { continue };
+            if is_learned {
+                *leader = fact.field("leader").as_int().filter(|id| *id >= 0).map(|id| NodeId(id as i32));
+            } else if let Some(broker) = leader.filter(|broker| !contacted.contains(broker)) {
+                contacted.push(broker);
+            }
+        }
+        Discovery { servers: self.bootstrap_servers(), leaders, contacted, records: Vec::new() }
+    }
+
+    /// Returns the brokers that the step's cluster began with, which are those that a simulated client lists.
+    fn bootstrap_servers(&self) -> Vec<(NodeId, String)> {
+        let setting = self.direction.play.as_ref().and_then(|play| play.setting.as_ref());
+        let text = match setting {
+            Some(setting) => format!("{},{}", self.lesson.scenario, self.variables.fill(setting)),
+            None => self.lesson.scenario.clone(),
+        };
+        let Ok(scenario) = Scenario::parse(&text) else { return Vec::new() };
+        scenario.brokers.iter().zip(scenario.bootstrap()).map(|(id, address)| (*id, address.to_string())).collect()
     }
 
     fn renamed(&self, mut drawn: Nodes) -> Body {

@@ -37,15 +37,17 @@ impl Context<'_> {
 
                 let sent = entry.effects.transfers.iter().filter_map(|it| self.as_drawn(selection, it));
                 let transfers = sent.chain(self.metadata_records(selection, entry)).chain(watermark(selection, entry));
+                let transfers = transfers.chain(self.first_metadata(row, entry));
                 for flight in transfers.filter_map(|transfer| self.on_node_wire(row, transfer)) {
-                    cues.extend(self.node_cue(flight, &mut seen));
+                    cues.extend(self.node_cue(selection, flight, &mut seen));
                 }
+                cues.extend(self.failed_connection(row, entry));
             }
         }
     }
 
     /// Lets the first traffic of each kind travel, and adds its kind to `seen`. Later records only flash.
-    fn node_cue(&self, flight: Flight, seen: &mut Vec<Kind>) -> Option<Cue> {
+    fn node_cue(&self, selection: &Selection, flight: Flight, seen: &mut Vec<Kind>) -> Option<Cue> {
         let transfer = &flight.transfer;
         let is_error = match transfer.channel {
             Channel::Write => self.is_rejected(transfer),
@@ -54,7 +56,9 @@ impl Context<'_> {
         let kind = (transfer.channel, transfer.sender, transfer.receiver, is_error);
         let is_traffic =
             matches!(transfer.channel, Channel::Write | Channel::Acknowledge | Channel::Replicate | Channel::Read);
-        if !is_traffic || transfer.partition.as_ref() == Some(&self.about) && !seen.contains(&kind) {
+        // A producer's way to any leader is the subject of a row that shows what it knows.
+        let is_subject = selection.has_bootstrap || transfer.partition.as_ref() == Some(&self.about);
+        if !is_traffic || is_subject && !seen.contains(&kind) {
             seen.push(kind);
             return Some(Cue::at(self.last_on_wire(transfer), flight));
         }

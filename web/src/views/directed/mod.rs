@@ -1,6 +1,7 @@
 //! Draws the picture of a directed step: a stack of rows, in which every mark takes a cell of a grid.
 
 mod actors;
+mod bootstrap;
 mod callouts;
 mod geometry;
 mod glide;

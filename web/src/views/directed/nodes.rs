@@ -23,6 +23,10 @@ const MAX_NARROW_NAMES: usize = 4;
 
 impl Cx<'_> {
     pub(super) fn nodes(&self, drawn: &Nodes) -> Html {
+        if drawn.nodes.iter().any(|node| matches!(node.contents, Contents::Discovery(_))) {
+            return self.bootstrap(drawn);
+        }
+
         let mut columns = Vec::from_iter(drawn.racks.iter().map(|(name, _)| Some(name)));
         if columns.is_empty() || drawn.nodes.iter().any(|node| node.rack.is_none() && node.tier() != Tier::Clients) {
             columns.push(None);
@@ -68,8 +72,6 @@ impl Cx<'_> {
 
     fn node(&self, node: &Node, is_crowded: bool) -> Html {
         let card = &node.card;
-        let name = if is_crowded { &card.name } else { &card.party.name };
-        let party = Party { name: name.clone(), ..card.party.clone() };
         let contents = match &node.contents {
             Contents::Controller { timer, ballots, log, positions } => html! {
                 <>
@@ -92,7 +94,16 @@ impl Cx<'_> {
                 </div>
             },
             Contents::Consumer(read) => records(read),
+            Contents::Discovery(_) => Html::default(),
         };
+        self.node_with(node, is_crowded, contents)
+    }
+
+    /// Draws a node's card around its `contents`.
+    pub(super) fn node_with(&self, node: &Node, is_crowded: bool, contents: Html) -> Html {
+        let card = &node.card;
+        let name = if is_crowded { &card.name } else { &card.party.name };
+        let party = Party { name: name.clone(), ..card.party.clone() };
 
         let line = |line: &Line| {
             let (key, value) = line.text.split_at(line.text.find('=').map_or(0, |at| at + 1));

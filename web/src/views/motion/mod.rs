@@ -3,6 +3,7 @@
 //! A picture names its parts with `data-place`, and `places` measures them. The routes between them come from `routes`
 //! on the map, from `step` between a step's rows, and from a scene itself.
 
+mod bootstrap;
 mod flights;
 pub(crate) mod places;
 mod routes;
@@ -25,13 +26,14 @@ use lab_runtime::view::ClusterView;
 use web_sys::Element;
 use yew::prelude::*;
 
-use self::{flights::Moving, places::Places, step::Sheet, wires::Wires};
 pub(crate) use self::{
+    bootstrap::{Connection, Connections},
     flights::with_frames_in_flight,
     routes::Route,
     tiers::Tiers,
     wires::{Wire, WireState},
 };
+use self::{flights::Moving, places::Places, step::Sheet, wires::Wires};
 use crate::{
     base::{hooks::use_size, pace},
     state::{context::use_lab, lab::Snapshot, ui::UiDispatcher},
@@ -47,6 +49,7 @@ pub(crate) enum Routing {
     },
     Step(Rc<Surroundings>),
     Nodes(Tiers),
+    Bootstrap(Connections),
     /// The routes that a scene has laid. One frame can take several, as a request with markers for two partitions does.
     Scene(Vec<(Flight, Route)>),
     System {
@@ -110,6 +113,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
             Routing::System { .. } => harness.iter().filter_map(|it| it.route(flight)).collect(),
             Routing::Step(_) => Vec::from_iter(sheet.as_ref().and_then(|sheet| sheet.route(flight))),
             Routing::Nodes(tiers) => Vec::from_iter(tiers.route(&places, flight)),
+            Routing::Bootstrap(connections) => Vec::from_iter(connections.route(&places, flight)),
             Routing::Scene(laid) => {
                 let own = laid.iter().filter(|(of, _)| of == flight).map(|(_, route)| route.clone());
                 own.chain(through_gate(&places, flight)).collect()
@@ -130,6 +134,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
         }
         Routing::System { .. } => ("is-system", Html::default(), harness.iter().map(system::Harness::draw).collect()),
         Routing::Nodes(tiers) => ("is-nodes", Html::default(), tiers.draw(&places)),
+        Routing::Bootstrap(connections) => ("is-bootstrap", Html::default(), connections.draw(&places)),
         Routing::Scene(_) => ("is-scene", Html::default(), Html::default()),
     };
     // A scene in a step shares the step's frame, whose own layer has the countdowns.

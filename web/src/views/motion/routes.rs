@@ -107,8 +107,13 @@ fn distance(a: Point, b: Point) -> f64 {
 
 /// Returns a curve that leaves `from` and reaches `to` horizontally.
 pub(super) fn curve(from: Point, to: Point) -> impl Iterator<Item = Point> {
-    (0..=CURVE_POINTS).map(move |index| {
-        let t = f64::from(index) / f64::from(CURVE_POINTS);
+    curve_of(CURVE_POINTS, from, to)
+}
+
+/// Returns the same curve with this number of straight `pieces`.
+pub(super) fn curve_of(pieces: u32, from: Point, to: Point) -> impl Iterator<Item = Point> {
+    (0..=pieces).map(move |index| {
+        let t = f64::from(index) / f64::from(pieces);
         (mix(from, to, t * (1.5 - 1.5 * t + t * t)).0, mix(from, to, t * t * (3.0 - 2.0 * t)).1)
     })
 }
