@@ -99,6 +99,7 @@ fn only_a_new_producer_needs_its_bootstrap_server() {
     assert_eq!(connections(&asking), ["P1-1 Other Silent", "P1-3 Write Working", "P2-1 Other Silent"]);
     assert_eq!(connections(&after), ["P1-1 Other Silent", "P1-3 Write Working", "P2-1 Other Unreachable"]);
     assert_eq!(knowledge(&after), (vec![], vec![Tone::Bad]));
+    assert_eq!(after.nodes[0].card.party.state, "Down");
 }
 
 #[test]

@@ -61,8 +61,11 @@ impl Nodes {
                 if node.card.party.tone == Tone::Plain {
                     node.card.party.state.clear();
                 }
-            } else if node.tier() == Tier::Brokers && node.card.party.tone == Tone::Plain {
-                node.card.party.state = view.node(node.id).map(|it| it.address.clone()).unwrap_or_default();
+            } else if let Some(broker) = view.node(node.id) {
+                // A client sees only an address, and whether a process responds there.
+                let (state, tone) = marks::process_state(broker.process).unwrap_or((&broker.address, Tone::Plain));
+                node.card.party.state = state.into();
+                node.card.party.tone = tone;
             }
         }
 

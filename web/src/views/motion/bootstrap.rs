@@ -11,6 +11,8 @@ use super::{
 const CURVE_POINTS: u32 = 24;
 /// A wire whose ends are offset by more may cross another one in its middle.
 const LEVEL_PX: f64 = 100.0;
+/// The share of such a wire at which its label stands.
+const PAST_CROSSING: f64 = 0.74;
 /// The distance between two wires at the edge of one card.
 const APART_PX: f64 = 30.0;
 
@@ -75,13 +77,15 @@ impl Connections {
             _ => (None, "Records"),
         };
 
-        // Where two wires cross, both have their labels on the same side of the crossing, and so far apart.
-        let [start, end] = [0.0, 1.0].map(|share| route.at(share));
-        let offset = if self.is_stacked { end.0 - start.0 } else { end.1 - start.1 };
-        let (x, y) = route.at(if offset.abs() > LEVEL_PX { 0.5 + 0.22 * offset.signum() } else { 0.5 });
+        let [(left, top), (right, bottom)] = [0.0, 1.0].map(|share| route.at(share));
+        let (offset, bends) = match self.is_stacked {
+            true => (right - left, format!("{left} {0} {right} {0}", top.midpoint(bottom))),
+            false => (bottom - top, format!("{0} {top} {0} {bottom}", left.midpoint(right))),
+        };
+        let (x, y) = route.at(if offset.abs() > LEVEL_PX { PAST_CROSSING } else { 0.5 });
         html! {
             <g class={classes!("mo-wire", (!wire.is_bootstrap).then_some("is-write"), state)}>
-                <path class="mo-line" d={route.path()} />
+                <path class="mo-line" d={format!("M{left} {top}C{bends} {right} {bottom}")} />
                 if wire.state.delivers() { <path class="mo-arrow" d={route.arrowhead().path()} /> }
                 <text x={format!("{x:.0}")} y={format!("{y:.0}")}>{ label }</text>
             </g>
