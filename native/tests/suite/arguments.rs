@@ -4,13 +4,18 @@ use std::{fs, net::TcpListener};
 
 use crate::{
     browse::Browser,
-    lab::{Cluster, free_ports, lab, signal, stderr, stdout},
+    lab::{Cluster, free_ports, lab, signal, stderr, stdout, until},
 };
 
 const TOPICS: &str = "kafka-lab topics list --exclude-internal -b $B | xargs";
 /// Options that only the start of a node would reject.
 const MISSING_STORE: &str = "--config=listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT \
                              --config=ssl.keystore.type=PEM --config=ssl.keystore.location=missing.pem";
+
+/// Waits until the broker lists exactly the topics `names`. It learns of a new one only after the controller has responded.
+fn await_topics(browser: &Browser, names: &str) {
+    until(names, || (browser.shell(TOPICS).trim_end() == names).then_some(()));
+}
 
 #[test]
 fn no_topic_is_created_unless_all_can_be() {
@@ -30,7 +35,7 @@ fn no_topic_is_created_unless_all_can_be() {
     }
 
     browser.shell("kafka-lab topics create 1 2a -b $B; kafka-lab topics create -t 3 -t 4 -b $B");
-    assert_eq!(browser.shell(TOPICS), "1 2a 3 4 taken\n");
+    await_topics(&browser, "1 2a 3 4 taken");
     browser.shell("kafka-lab topics delete 1 3 4 -b $B");
 }
 
@@ -42,7 +47,7 @@ fn validation_does_not_use_up_the_quota_of_the_creation() {
 
     // The quota allows a burst of 11 partitions.
     browser.shell("kafka-lab topics create a b --partitions 4 -b $B");
-    assert_eq!(browser.shell(TOPICS), "a b\n");
+    await_topics(&browser, "a b");
 }
 
 #[test]

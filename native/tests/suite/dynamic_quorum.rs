@@ -157,6 +157,8 @@ fn recreate(cluster: &Cluster, id: &str) -> String {
     stderr(&output)
 }
 
+/// No controller may have been recreated: the leader upgrades with the directory ID that each voter reported last, and a
+/// recreated one reports its new ID only after its first fetch.
 fn make_dynamic(cluster: &Cluster) {
     let dir = cluster.dir.path().to_str().unwrap();
     let upgrade = ["tool", "--dir", dir, "kafka-features", "upgrade", "--feature", "kraft.version=1"];
@@ -179,17 +181,28 @@ fn commands_in(message: &str) -> Vec<&str> {
     message.lines().filter(|line| line.starts_with("    ")).collect()
 }
 
-fn run_in_shell(command: &str) {
+/// Runs the printed `command` until `status` prints only the `remaining` ones. A change that times out on a slow machine
+/// may still take effect, so the exit code does not decide.
+fn apply(cluster: &Cluster, command: &str, remaining: &[&str]) {
     let binary = fs::canonicalize(lab(&[]).get_program()).unwrap();
     let script = format!("kafka-lab() {{ \"$LAB\" \"$@\"; }}\n{command}");
-    let output = Command::new("bash").args(["-c", &script]).env("LAB", binary).output().unwrap();
-    assert!(output.status.success(), "{command}: {output:?}");
+    until(command, || {
+        let output = Command::new("bash").args(["-c", &script]).env("LAB", &binary).output().unwrap();
+        eprint!("{}", stderr(&output));
+        (commands_in(&cluster.control(&["status"])) == remaining).then_some(())
+    });
+}
+
+#[test]
+fn a_static_quorum_accepts_a_recreated_controller() {
+    let cluster = Cluster::up(&["--brokers", "1"]);
+    assert_eq!(recreate(&cluster, "101"), "");
+    assert_eq!(cluster.status().get("non_voters"), None);
 }
 
 #[test]
 fn a_recreated_controller_is_reported_until_the_printed_commands_make_it_a_voter() {
     let cluster = Cluster::up(&["--brokers", "1", "--secure"]);
-    assert_eq!(recreate(&cluster, "101"), "", "a static quorum accepts any directory");
     make_dynamic(&cluster);
     assert_eq!(cluster.status().get("non_voters"), None);
 
@@ -200,11 +213,12 @@ fn a_recreated_controller_is_reported_until_the_printed_commands_make_it_a_voter
 
     let [remove, add] = commands_in(&warning)[..] else { panic!("{warning}") };
     wait_for_leader(&cluster);
-    run_in_shell(remove);
-    assert_eq!(commands_in(&cluster.control(&["status"])), [add]);
-    run_in_shell(add);
+    apply(&cluster, remove, &[add]);
+    apply(&cluster, add, &[]);
     assert!(!cluster.control(&["status"]).contains("not a voter"));
 
+    // The addition commits without 101, which rejects pre-votes until it has fetched that record.
+    wait_for_voters(&cluster);
     cluster.control(&["stop", "102"]);
     wait_for_leader(&cluster);
 }
