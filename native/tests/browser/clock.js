@@ -22,6 +22,8 @@
         else (animation.pause(), (animation.currentTime = time));
       }
     },
+    // Resolves once the browser has laid out a frame, in which the page's clock does not advance.
+    painted: () => new Promise((next) => real.request.call(window, () => setTimeout(next))),
     release() {
       [window.requestAnimationFrame, window.cancelAnimationFrame, Date.now] = [real.request, real.cancel, real.now];
     },

@@ -45,6 +45,7 @@ mod schemas;
 mod security;
 mod site;
 mod stalled_group;
+mod still;
 mod subject;
 mod topics;
 mod tries;

@@ -9,7 +9,8 @@
  * @param {Element} progress
  */
 export async function showPreview(screen, progress) {
-  const address = new URLSearchParams(location.hash.slice(1));
+  const fragment = location.hash;
+  const address = new URLSearchParams(fragment.slice(1));
   const files = JSON.parse(document.getElementById('lessons')?.textContent ?? '{}');
   const file = String(files[address.get('lesson') ?? '']);
   // A teacher's lesson has another prefix, because its text may use all of Markdown.
@@ -17,6 +18,8 @@ export async function showPreview(screen, progress) {
 
   const response = await fetch(file);
   const { title, summary, heading, paragraphs } = readPreview((await response.json()).words, address.get('step'));
+  // The visitor may have followed a link of the header meanwhile.
+  if (location.hash !== fragment) return;
 
   const preview = document.createElement('div');
   preview.className = 'ui-preview';

@@ -166,7 +166,7 @@ pub fn check_size(profile: Profile) -> Result<()> {
 
 /// Writes the page to `folder`, with the compiled `program`.
 /// Each asset that `index.html` names in a `<link data-trunk>` element
-/// is written under a content-hashed name. URLs are relative, so that the page works under any path of a static host.
+/// is inlined, or written under a content-hashed name. URLs are relative, so that the page works under any path of a static host.
 fn make(sh: &Shell, folder: &Path, program: &Module) -> Result<()> {
     let web = crate::root().join("web");
     let source = read(&web.join("index.html"))?;
@@ -197,6 +197,7 @@ fn make(sh: &Shell, folder: &Path, program: &Module) -> Result<()> {
                 let name = add(&path, sh.read_binary_file(&path)?)?;
                 page.push_str(&format!(r#"<link rel="icon" type="image/svg+xml" href="./{name}">"#));
             }
+            "inline" => page.push_str(&read(&web.join(value("href")?))?),
             // These files are requested by their original names.
             "copy-file" => sh.copy_file(web.join(value("href")?), folder)?,
             // This link is the last one. The styles before it become one file, which saves round trips.

@@ -18,7 +18,7 @@
     await sleep(0);
   }
 
-  const firstScreen = painted(".hm-stage").then(() => {
+  const firstScreen = painted("#cluster .hm-stage").then(() => {
     const loaded = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")];
     const bytes = loaded.reduce((sum, entry) => sum + entry.encodedBodySize, 0);
     return { ms: Math.round(performance.now()), bytes };
