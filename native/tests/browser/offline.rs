@@ -81,6 +81,31 @@ async fn the_first_screen_shows_the_download() {
     page.close().await;
 }
 
+/// JavaScript that leaves the first `stalls` requests for each address without a response. The page's long timers
+/// run a hundred times faster, up to `fast_ms`.
+fn stall(stalls: u32, fast_ms: u32) -> String {
+    format!(
+        "{{ const get = fetch, wait = setTimeout, seen = {{}}; \
+        window.fetch = (url) => ((seen[url] = (seen[url] ?? 0) + 1) <= {stalls} ? new Promise(() => {{}}) : get(url)); \
+        window.setTimeout = (work, ms) => wait(work, ms >= 10000 && ms <= {fast_ms} ? ms / 100 : ms); }}"
+    )
+}
+
+#[tokio::test]
+async fn a_stalled_download_is_repeated_and_then_reported() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#interview"), 1440, 900).await;
+    page.eval(&stall(2, 60_000)).await;
+    page.press_button("Begin").await;
+    page.wait_across_reloads("did not load. Check your connection and try again.").await;
+
+    page.reload().await;
+    page.eval(&stall(1, 10_000)).await;
+    page.press_button("Begin").await;
+    page.find("button", "Skip question").await;
+    page.close().await;
+}
+
 /// Tests that the page from the server replaces a cached page from another build, as needed after an upgrade of the
 /// binary.
 #[tokio::test]

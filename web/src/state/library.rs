@@ -3,6 +3,8 @@
 
 use std::{cell::RefCell, collections::BTreeMap};
 
+use gloo::timers::callback::Timeout;
+use js_sys::Promise;
 use lab_common::sorted::{SortedMap, SortedSet};
 use lab_lessons::{
     answers::{self, Answer},
@@ -11,7 +13,7 @@ use lab_lessons::{
     is_loaded, register,
 };
 use serde::{Deserialize, de::DeserializeOwned};
-use wasm_bindgen::JsCast;
+use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, future_to_promise, spawn_local};
 use web_sys::Response;
 use yew::prelude::*;
@@ -26,6 +28,9 @@ use crate::{
 const NAMES: &str = "lessons";
 /// The name of the file of model answers to interview questions, as listed in the page's index of downloadable files.
 pub(crate) const ANSWERS: &str = "asked.md";
+/// The times after which an unfinished download is requested again, and after which it fails.
+const RETRY_MS: u32 = 10_000;
+const TIMEOUT_MS: u32 = 60_000;
 
 thread_local! {
     /// The `data:` URL of each image in the downloaded lessons, by its source.
@@ -242,7 +247,26 @@ fn files() -> BTreeMap<String, String> {
     embedded(NAMES).unwrap_or_default()
 }
 
+/// Downloads the text at `address`. A browser's request has no time limit, so a stalled one would block its caller for ever.
 async fn fetch_text(address: &str) -> Option<String> {
+    let mut timers = Vec::new();
+    let first_result = Promise::new(&mut |resolve, _| {
+        let settle = move |text: Option<String>| drop(resolve.call1(&JsValue::NULL, &text.into()));
+        let attempt = {
+            let address = address.to_owned();
+            let settle = settle.clone();
+            move || spawn_local(async move { settle(request_text(&address).await) })
+        };
+
+        // The first request continues beside the second, because it may only be slow.
+        timers.push(Timeout::new(RETRY_MS, attempt.clone()));
+        timers.push(Timeout::new(TIMEOUT_MS, move || settle(None)));
+        attempt();
+    });
+    JsFuture::from(first_result).await.ok()?.as_string()
+}
+
+async fn request_text(address: &str) -> Option<String> {
     let answer = JsFuture::from(web_sys::window()?.fetch_with_str(address)).await.ok()?;
     let answer: Response = answer.dyn_into().ok().filter(Response::ok)?;
     JsFuture::from(answer.text().ok()?).await.ok()?.as_string()
