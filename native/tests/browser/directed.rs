@@ -5,7 +5,7 @@
 //! A lesson fails if anything overlaps, is cut or is out of view, if a button cannot be hit, if a result names a value
 //! that is not in the picture's visible text, or if a goal is not met at the end. On the phone, the page scrolls, and
 //! the picture must fit above the buttons. Each step is also played on a stepped clock: a record must be seen on its
-//! way into a log or lane. On a laptop and on a phone, that way must follow a drawn wire and cross no other part.
+//! way into a log or lane. On a laptop and on a phone, that way must be short between rows, and elsewhere follow a wire.
 
 use lab_lessons::{Lesson, course, directed, lessons};
 
@@ -145,6 +145,41 @@ async fn an_incident_keeps_its_task_in_view_and_its_diagnosis_hidden() {
 }
 
 #[tokio::test]
+async fn a_callout_stands_at_its_subject_or_names_it() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), LAPTOP.0, LAPTOP.1).await;
+    let gap = |text: &str, subject: &str| {
+        let boxes = format!(
+            "['[role=note][aria-label^=\"{text}\"]', '{subject}'].map(it => document.querySelector(it).getBoundingClientRect())"
+        );
+        format!(
+            "(([a, b]) => Math.max(a.left - b.right, b.left - a.right, a.top - b.bottom, b.top - a.bottom))({boxes})"
+        )
+    };
+
+    // Other parts lie between each of these subjects and the bottom of its picture.
+    let cases = [
+        ("scaling-out", "throttle", "The old replica is removed", ".tf-station[data-part=\"broker:2\"]"),
+        ("tiered-storage", "replace", "Skipped the first", "[data-part^=\"local-start:3\"]"),
+    ];
+    for (lesson, step, text, subject) in cases {
+        page.goto(&server.url(&format!("/#lesson={lesson}&step={step}"))).await;
+        page.emulate_display(LAPTOP.0, LAPTOP.1, STILL).await;
+        let learner = Learner::begin(&page, lesson, LAPTOP.0).await;
+        let steps = lab_lessons::lesson(lesson).expect("a lesson").steps;
+        learner.complete(steps.iter().position(|it| it.name == step).expect("a step")).await;
+        page.until(text, &gap(text, subject), |px| px.as_f64().is_some_and(|px| (0.0..20.0).contains(&px))).await;
+    }
+
+    // A phone has no room at that subject.
+    page.emulate_display(PHONE.0, PHONE.1, STILL).await;
+    let listed = "document.querySelector('.is-listed .dr-note')?.innerText.replace(/\\s+/g, ' ') ?? ''";
+    page.until("the listed callout", listed, |text| text.as_str().is_some_and(|it| it.contains("Broker 3 · "))).await;
+    assert_eq!(page.eval("document.querySelectorAll('.is-listed .dr-pointer').length").await, 0);
+    page.close().await;
+}
+
+#[tokio::test]
 async fn a_prediction_is_made_performed_and_judged_on_one_cluster() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=commit-after"), 1280, 720).await;
@@ -164,6 +199,7 @@ async fn a_prediction_is_made_performed_and_judged_on_one_cluster() {
     page.press_button("Skip to the result").await;
     page.find("note", "2 customers paid twice").await;
     assert_eq!(page.eval(process).await, "down");
+    assert_eq!(page.eval(rows).await, before, "the result has the question's layout");
     let verdict = page.text(".dr-status").await;
     assert!(verdict.starts_with("Not quite. Every charge"), "{verdict}");
     let ticks =

@@ -194,12 +194,8 @@ async fn a_follow_up_runs_on_the_cluster_and_a_missed_point_returns() {
     page.press_button("Answer the follow-up").await;
     page.find("region", "Cluster").await;
     page.until("the step's crash", "lab.view().nodes.some(node => node.process == 'down')", |down| down == true).await;
-    page.until(
-        "the step's callouts",
-        "!!document.querySelector('.dr-placed:not(.is-reserved), .dr-beside:not(.is-reserved)')",
-        |it| it == true,
-    )
-    .await;
+    page.until("the step's callouts", "!!document.querySelector('.dr-callout:not(.is-reserved)')", |it| it == true)
+        .await;
     page.press_button("Show the model answer").await;
     page.press_button("See the results").await;
 

@@ -1,5 +1,6 @@
-// Scrubs through a directed step that has started. Lists each travelling record that leaves the drawn wires outside the parts
-// at its ends, crosses another part, or is appended across its log's name or records, and each countdown that covers a name.
+// Scrubs through a directed step that has started. Lists each travelling record that takes a detour between rows or is
+// appended across its log's name or records, each that leaves the wires of another picture or crosses a part there, each wire
+// that runs outside the rows and their actors, and each countdown that covers a name.
 async () => {
   const PARTS = ".dr-part, .dr-queue, .dr-tally, .sy-part, .sc-card";
   const WIRES = ".mo-wire > .mo-line, .dr-links path, .sc-wires path";
@@ -9,6 +10,8 @@ async () => {
   const TOLERANCE_PX = 5;
   // A tile is higher than the gap between two rows, and so may reach into a part's padding.
   const BRUSH_PX = 16;
+  // A way with one corner is at most 1.42 times as long as the straight one.
+  const DETOUR = { ratio: 1.5, px: 160 };
 
   const found = new Set();
   const stage = document.querySelector(".dr-stage");
@@ -32,6 +35,21 @@ async () => {
     return measured.get(key);
   };
 
+  // Between rows, a record may pass a sibling. It takes the short way, and lands on no other record.
+  const checkShortWay = (record, way) => {
+    const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
+    const [start, end] = [way[0], way.at(-1)];
+    const length = way.slice(1).reduce((sum, point, at) => sum + distance(point, way[at]), 0);
+    if (length > DETOUR.ratio * distance(start, end) + DETOUR.px) found.add(`${record} takes a detour`);
+
+    const log = shown(".dr-log").map(boxed).find(({ box }) => holds(box, end, 0));
+    for (const { element, box } of log ? shown(":scope > .dr-head .dr-who, .dr-tile:not(.is-empty)", log.element).map(boxed) : []) {
+      const isLevel = (point) => holds(box, point, 0) && Math.abs(point.y - end.y) < TOLERANCE_PX;
+      if (!holds(box, end, 0) && way.some(isLevel)) found.add(`${record} is appended across ${name(element)}`);
+    }
+    return [];
+  };
+
   // Returns the parts that the record has nothing to do with.
   const checkWay = (record, way) => {
     const parts = shown(PARTS).map(boxed);
@@ -48,11 +66,6 @@ async () => {
     const wired = shown(WIRES).flatMap(course);
     const isCarried = (point) => ends.some(({ box }) => holds(box, point, 2)) || wired.some((other) => isNear(point, other));
     if (!way.every(isCarried)) found.add(`${record} travels without a wire`);
-
-    const log = own.find(({ element, box }) => element.matches(".dr-log") && holds(box, end, 0));
-    for (const { element, box } of log ? shown(".dr-who, .dr-tile:not(.is-empty)", log.element).map(boxed) : []) {
-      if (!holds(box, end, 0) && way.some((point) => holds(box, point, 0))) found.add(`${record} is appended across ${name(element)}`);
-    }
     return others;
   };
 
@@ -69,10 +82,19 @@ async () => {
       if (!record) continue;
 
       const [key, label] = [path.getAttribute("d"), `the record ${name(record)}`];
-      if (!checked.has(key)) checked.set(key, checkWay(label, points(path, new DOMMatrix([zoom, 0, 0, zoom, x, y]))));
+      const check = layer.matches(".is-step") ? checkShortWay : checkWay;
+      if (!checked.has(key)) checked.set(key, check(label, points(path, new DOMMatrix([zoom, 0, 0, zoom, x, y]))));
       for (const { element } of checked.get(key)) {
         if (overlap(boxed(record).box, boxed(element).box) > BRUSH_PX) found.add(`${label} covers ${name(element)}`);
       }
+    }
+  };
+
+  const checkMargins = () => {
+    const parts = shown(".dr-row, .dr-actor, .dr-side").map((part) => part.getBoundingClientRect());
+    const [left, right] = [Math.min(...parts.map((it) => it.left)), Math.max(...parts.map((it) => it.right))];
+    for (const { box } of shown(".is-step .mo-line").map(boxed)) {
+      if (box.left < left - 1 || box.right > right + 1) found.add("a wire runs in the margin");
     }
   };
 
@@ -88,6 +110,7 @@ async () => {
     slider.dispatchEvent(new Event("input", { bubbles: true }));
     await steady.drawn();
     all(".mo-layer").forEach(checkLayer);
+    checkMargins();
     all(".is-countdown").map(boxed).forEach(checkCountdown);
   }
   return [...found];

@@ -10,7 +10,7 @@ use lab_lessons::{
     Lesson,
     directed::{
         self, LinkKind, Surroundings, Take,
-        picture::{Body, DeedKind, Picture, TileKind},
+        picture::{Body, DeedKind, Picture, TileKind, Tone},
         places,
         reel::{PREMISE_MS, Reel},
     },
@@ -69,6 +69,7 @@ pub fn play(lesson: &Lesson, take: &Take) -> Played {
         };
         let verdict = rules::check_frame(&frame, view, &take.ending.world)
             .and_then(|()| check_values(&picture, &exact))
+            .and_then(|()| check_labels(&picture))
             .and_then(|()| frame.travelling().try_for_each(check_places))
             .and_then(|()| commitments.check_offsets(view));
         if let (Err(fault), []) = (verdict, &faults[..]) {
@@ -94,6 +95,15 @@ fn check_values(picture: &Picture, exact: &Picture) -> Verdict {
             }
     });
     require(is_equal, "a value belongs to another instant")
+}
+
+/// Checks that of a partition's replicas, only the leader has the label of the high watermark.
+fn check_labels(picture: &Picture) -> Verdict {
+    let mut others = picture
+        .rows
+        .iter()
+        .filter(|row| row.id.starts_with("broker:") && !matches!(row.party.tone, Tone::Leader | Tone::NewLeader));
+    require(others.all(|row| !row.marks().concat().contains("High watermark")), "a follower has the leader's label")
 }
 
 /// Checks that `flight` leaves its sender and reaches its receiver, and that a log gives up only its own record.

@@ -190,7 +190,7 @@ impl Cx<'_> {
                 <div class={classes!("dr-row", kind, tone_class(row.party.tone), self.lit(&row.party.part))} data-part={row.party.part.clone()}
                     {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())} data-place={place} data-subject={row.id.clone()}
                     style={(scroll != 0.0).then(|| format!("--scroll:{:.0}px", scroll * self.geometry.column_width()))}>
-                    <div class="dr-head" hidden={!has_head} data-place={self.place(Spot::Head)}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
+                    <div class="dr-head" hidden={!has_head} data-place={self.place(Spot::Head)} data-subject={self.subject("name")}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
                     { marks }
                     { cells }
                     { self.anchors() }

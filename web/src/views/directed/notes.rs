@@ -46,6 +46,9 @@ impl Cx<'_> {
             (Body::Messages(_), _) => [vec![self.subject("end")], whole],
             (Body::Plot(_) | Body::Bands(_), _) if note.number.is_some() => [vec![self.instant(note.at)], whole],
             _ if let Some(columns) = self.columns(note) => [vec![self.subject(&format!("{columns:?}"))], whole],
+            (Body::Log(_) | Body::Lane(_), _) if !self.geometry.is_narrow && !self.fits_beside(note) => {
+                [vec![self.subject("name")], whole]
+            }
             _ => [items, whole],
         };
         Callout { note: note.clone(), subjects, is_bracket }
@@ -112,21 +115,17 @@ impl Cx<'_> {
         column >= last && longest_word.max(THREE_LINES * text_width(&note.text, FONT_PX)) + FRAME_PX <= room
     }
 
-    /// Returns the callouts of the whole step. A question's picture has none on its result, but leaves the same room.
-    fn all_notes(&self) -> impl Iterator<Item = &Note> {
-        self.ending.notes.iter()
-    }
-
     fn has_message(&self, note: &Note) -> bool {
         self.hops().any(|(hop, _)| hop.at == note.at && note.number.is_some())
     }
 
     /// Leaves a line below a message for the callouts of its time.
     pub(super) fn room_below_message(&self, hop: &Hop) -> Html {
-        html! { if self.all_notes().any(|note| note.at == hop.at && note.number.is_some()) { <div class="dr-room" /> } }
+        html! { if self.ending.notes.iter().any(|note| note.at == hop.at && note.number.is_some()) { <div class="dr-room" /> } }
     }
 
     /// Leaves a line below the row if a callout has no other place. The last row has the line of the list.
+    /// A question has no callout on its result, but leaves the same room.
     pub(super) fn room_below(&self) -> Html {
         let mut fitting = 0;
         let needs_line = |note: &Note| match &self.row.body {
@@ -140,7 +139,7 @@ impl Cx<'_> {
             _ => true,
         };
         let is_last = self.props.picture.rows.last().is_some_and(|last| last.id == self.row.id);
-        html! { if !is_last && self.all_notes().any(needs_line) { <div class="dr-room" /> } }
+        html! { if !is_last && self.ending.notes.iter().any(needs_line) { <div class="dr-room" /> } }
     }
 }
 

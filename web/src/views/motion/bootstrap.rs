@@ -5,10 +5,9 @@ use yew::prelude::*;
 
 use super::{
     places::Places,
-    routes::{Route, curve_of},
+    routes::{Route, curve},
 };
 
-const CURVE_POINTS: u32 = 24;
 /// A wire whose ends are offset by more may cross another one in its middle.
 const LEVEL_PX: f64 = 100.0;
 /// The share of such a wire at which its label stands.
@@ -58,11 +57,11 @@ impl Connections {
 
         if self.is_stacked {
             let x = producer.x() + if wire.is_bootstrap { -APART_PX } else { APART_PX };
-            let points = curve_of(CURVE_POINTS, (producer.bottom, x), (broker.top, broker.x() + shift));
+            let points = curve((producer.bottom, x), (broker.top, broker.x() + shift));
             return Some(Route(points.map(|(y, x)| (x, y)).collect()));
         }
         let line = places.get(&wire.line)?;
-        Some(Route(curve_of(CURVE_POINTS, (line.right, line.y()), (broker.left, broker.y() + shift)).collect()))
+        Some(Route(curve((line.right, line.y()), (broker.left, broker.y() + shift)).collect()))
     }
 
     pub(super) fn draw(&self, places: &Places) -> Html {

@@ -13,7 +13,7 @@ const CLEARANCE: f64 = 7.0;
 const BUS: f64 = 8.0;
 /// Logs up to this height stand closer together.
 const LOW_LOG: f64 = 40.0;
-const CURVE_POINTS: u32 = 16;
+const CURVE_POINTS: u32 = 24;
 
 #[derive(Clone, PartialEq)]
 pub(crate) struct Route(pub Vec<Point>);
@@ -107,13 +107,8 @@ fn distance(a: Point, b: Point) -> f64 {
 
 /// Returns a curve that leaves `from` and reaches `to` horizontally.
 pub(super) fn curve(from: Point, to: Point) -> impl Iterator<Item = Point> {
-    curve_of(CURVE_POINTS, from, to)
-}
-
-/// Returns the same curve with this number of straight `pieces`.
-pub(super) fn curve_of(pieces: u32, from: Point, to: Point) -> impl Iterator<Item = Point> {
-    (0..=pieces).map(move |index| {
-        let t = f64::from(index) / f64::from(pieces);
+    (0..=CURVE_POINTS).map(move |index| {
+        let t = f64::from(index) / f64::from(CURVE_POINTS);
         (mix(from, to, t * (1.5 - 1.5 * t + t * t)).0, mix(from, to, t * t * (3.0 - 2.0 * t)).1)
     })
 }

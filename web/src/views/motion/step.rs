@@ -229,12 +229,15 @@ impl<'a> Sheet<'a> {
             return Some(Route(vec![(start, from.y()), (end, to.y())]));
         }
 
-        let mut points = Vec::new();
+        let mut points: Vec<Point> = Vec::new();
         for (index, Leg { link, is_backwards }) in self.surroundings.way(flight)?.into_iter().enumerate() {
-            let via = flight.via.as_ref().filter(|_| index > 0).and_then(|via| self.places.get(via));
-            points.extend(via.filter(|via| !self.is_beside(*via)).map(|via| (via.x(), via.y())));
-            if let Some(Course::Carrying(wire)) = &self.laid[link] {
-                points.extend(if is_backwards { wire.clone().reversed().0 } else { wire.0.clone() });
+            match &self.laid[link] {
+                Some(Course::Carrying(wire)) if is_backwards => points.extend(wire.0.iter().rev()),
+                Some(Course::Carrying(wire)) => points.extend(&wire.0),
+                _ => {
+                    let via = flight.via.as_ref().filter(|_| index > 0).and_then(|via| self.places.get(via));
+                    points.extend(via.map(|via| (via.x(), via.y())));
+                }
             }
         }
         if flight.is_pulse && !points.is_empty() {

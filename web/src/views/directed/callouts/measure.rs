@@ -19,7 +19,7 @@ const NAMED: &str = ".dr-part:not(.dr-post), .dr-queue, .dr-tally, .sy-table, .s
 /// The distance between the measured points of a wire.
 const WIRE_STEP_PX: f64 = 12.0;
 /// The shares of its text's width that are enough for a callout in one line, in two and in three.
-const WRAPS: [f64; 3] = [1.01, 0.64, 0.44];
+const WRAPS: [f64; 3] = [1.01, 0.68, 0.48];
 
 #[wasm_bindgen]
 extern "C" {
@@ -123,8 +123,16 @@ impl<'a> Ruler<'a> {
         Some(sizes)
     }
 
-    pub fn obstacles(&self) -> Obstacles {
-        let mut obstacles = Obstacles { bounds: self.element(self.picture), ..Obstacles::default() };
+    /// Returns what is in the way. That includes the height by which the element `list` has grown for its callouts, because
+    /// it would shrink again under one that left it.
+    pub fn obstacles(&self, list: &Element) -> Obstacles {
+        let style = gloo::utils::window().get_computed_style(list).ok().flatten();
+        let least = style.and_then(|it| it.get_property_value("min-height").ok()?.strip_suffix("px")?.parse().ok());
+        let line = self.element(list);
+        let growth = least.map(|least: f64| Rect { y: line.y + least, h: line.h - least, ..line });
+
+        let mut obstacles =
+            Obstacles { bounds: self.element(self.picture), boxes: Vec::from_iter(growth), wires: Vec::new() };
         self.add_contents(self.picture, &mut obstacles);
         obstacles.boxes.retain(|it| it.w > 1.0 && it.h > 1.0);
         obstacles

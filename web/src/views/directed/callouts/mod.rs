@@ -119,7 +119,7 @@ fn arrange(list: &Element, callouts: &[Callout], earlier: &[Found], may_retry: b
         return Vec::new();
     };
     let ruler = Ruler::new(&picture);
-    let mut obstacles = ruler.obstacles();
+    let mut obstacles = ruler.obstacles(list);
 
     let mut tasks = Vec::new();
     for (callout, note) in callouts.iter().zip(&notes) {
@@ -186,7 +186,7 @@ fn draw(callout: &Callout, found: Option<&Found>, onseek: Option<&Callback<Time>
 
     // Away from its subject, a callout names it.
     let name = found.and_then(|it| it.name.as_ref()).filter(|_| is_listed);
-    let name = name.filter(|name| !name.is_empty() && !text.to_lowercase().contains(&name.to_lowercase()));
+    let name = name.filter(|name| !is_named(name, &text));
     let words =
         html! { <span>if let Some(name) = name { <cite>{ format!("{name} · ") }</cite> }{ formatted(&text) }</span> };
     let content = match (number, onseek) {
@@ -211,6 +211,12 @@ fn draw(callout: &Callout, found: Option<&Found>, onseek: Option<&Callback<Time>
             <div class={classes!("dr-note", tone_class(tone))} {style} role="note" aria-label={text.replace('`', "")}>{ content }</div>
         </div>
     }
+}
+
+/// Whether `text` has a part's `name`, or the end of a name such as "Producer P2".
+fn is_named(name: &str, text: &str) -> bool {
+    let short = name.rsplit(' ').next().filter(|it| it.starts_with(char::is_uppercase));
+    text.to_lowercase().contains(&name.to_lowercase()) || text.split([' ', '\'']).any(|word| Some(word) == short)
 }
 
 /// Draws a callout's tip, or its line to a `subject` that it does not touch.

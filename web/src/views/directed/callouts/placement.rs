@@ -30,7 +30,6 @@ const BORDER_COST: f64 = 45.0;
 const INSIDE_COST: f64 = 90.0;
 
 /// Everything in a picture that a callout must not cover.
-#[derive(Clone, Default)]
 pub(super) struct Obstacles {
     pub bounds: Rect,
     pub boxes: Vec<Rect>,
