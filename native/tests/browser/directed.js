@@ -53,7 +53,7 @@
   }
 
   const SCENE_MARKS = ".sc-record, .sc-card, .sc-set, .sc-window, .sc-grace, .sc-title > b, .tr-segment, .tr-client > small";
-  const MARKS = ".dr-tile, .dr-deed, .dr-card, .dr-member, .dr-queue, .dr-band span, .dr-note, .dr-press, label, .ui-button, .dr-row";
+  const MARKS = ".dr-actor, .dr-tile, .dr-deed, .dr-card, .dr-member, .dr-queue, .dr-band span, .dr-note, .dr-press, label, .ui-button, .dr-row";
   const words = [];
   const split = (text) => text.match(/[\p{L}\p{N}]+/gu) ?? [];
   const drawn = new Set();
