@@ -19,10 +19,11 @@ mod waits;
 
 use std::ops::Range;
 
+use lab_common::id::NodeId;
 use lab_picture::{
     activity::Content,
     frame::{Flight, Frame, Pace, Schedule, progress},
-    place::Spot,
+    place::{Place, Spot},
 };
 use lab_runtime::{
     machine::Time,
@@ -78,6 +79,8 @@ pub struct Reel {
     slides: Vec<(Range<f64>, PinSlide)>,
     /// The deadlines that get a countdown while the cluster holds them.
     awaited: Vec<Deadline>,
+    /// The lesson's names for the clients, which the countdowns use.
+    clients: Vec<(NodeId, String)>,
 }
 
 impl Reel {
@@ -85,7 +88,11 @@ impl Reel {
         let entries = trace::entries(take);
         let samples = samples::draw(lesson, take, &entries);
         let cues = Context::new(lesson, take, &entries, &samples).cues();
-        schedule::fit(lesson, take, &samples, cues)
+
+        let view = take.ending.progress.evidence.view();
+        let named = |id| (id, take.plan.actor(lesson, view, &Place::Node(id)).name);
+        let clients = view.clients.iter().map(|client| named(client.who().id)).collect();
+        Self { clients, ..schedule::fit(lesson, take, &samples, cues) }
     }
 
     /// Returns the screen time of the ending, in milliseconds.
@@ -121,6 +128,10 @@ impl Reel {
         frame.flights.retain(|(flight, _)| !has_lost_its_wire(flight, picture));
         if screen >= PREMISE_MS {
             frame.countdowns = waits::countdowns(&self.awaited, picture, view);
+        }
+        for countdown in &mut frame.countdowns {
+            let concerned = [countdown.deadline.subject, countdown.deadline.holder];
+            countdown.client = self.clients.iter().find(|(id, _)| concerned.contains(id)).map(|(_, name)| name.clone());
         }
         frame
     }

@@ -220,7 +220,7 @@ impl Plan {
     }
 
     /// Returns the party at `place`, under the lesson's name for it.
-    fn actor(&self, lesson: &Lesson, view: &ClusterView, place: &Place) -> Party {
+    pub(super) fn actor(&self, lesson: &Lesson, view: &ClusterView, place: &Place) -> Party {
         let (kind, name, process) = match place {
             Place::Node(id) => {
                 let (kind, name) = match view.known(*id) {

@@ -92,26 +92,29 @@ pub struct Countdown {
     pub deadline: Deadline,
     pub timer: Timer,
     pub place: Place,
+    /// The picture's name for the client that the deadline concerns, if it concerns one.
+    pub client: Option<String>,
 }
 
 impl Countdown {
     /// Returns the words for what happens at the deadline.
     pub fn outcome(&self) -> String {
         let subject = self.deadline.subject;
+        let client = self.client.as_deref().unwrap_or("A client");
         match self.deadline.kind {
-            DeadlineKind::BrokerSession => format!("The session of broker {subject} ends"),
-            DeadlineKind::MemberSession => "The silent member's session expires".into(),
-            DeadlineKind::ReplicaLag => format!("Broker {subject} is too far behind"),
+            DeadlineKind::BrokerSession => format!("Broker {subject}'s session expires"),
+            DeadlineKind::MemberSession => format!("{client}'s session expires"),
+            DeadlineKind::ReplicaLag => format!("Broker {subject} leaves the ISR"),
             DeadlineKind::Election => format!("Controller {subject} asks for votes"),
-            DeadlineKind::PollInterval => "The poll interval ends".into(),
-            DeadlineKind::Transaction => "The open transaction is aborted".into(),
-            DeadlineKind::AcquisitionLock => "The acquisition lock expires".into(),
-            DeadlineKind::Delivery => "The delivery times out".into(),
-            DeadlineKind::Request => "The request times out".into(),
+            DeadlineKind::PollInterval => format!("{client}'s poll interval ends"),
+            DeadlineKind::Transaction => format!("{client}'s transaction times out"),
+            DeadlineKind::AcquisitionLock => format!("{client}'s lock expires"),
+            DeadlineKind::Delivery => format!("{client}'s delivery times out"),
+            DeadlineKind::Request => format!("{client}'s request times out"),
             DeadlineKind::Rebalance => "The group's join phase ends".into(),
-            DeadlineKind::RetryBackoff => "The next attempt is due".into(),
-            DeadlineKind::Linger => "The batch is sent".into(),
-            DeadlineKind::AutoCommit => "The next auto-commit is due".into(),
+            DeadlineKind::RetryBackoff => format!("{client} retries"),
+            DeadlineKind::Linger => format!("{client} sends the batch"),
+            DeadlineKind::AutoCommit => format!("{client} auto-commits"),
             DeadlineKind::RetentionCheck => "Retention is checked".into(),
         }
     }

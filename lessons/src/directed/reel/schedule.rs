@@ -206,6 +206,7 @@ impl Reel {
             reveals: Vec::new(),
             slides: Vec::new(),
             awaited: Vec::new(),
+            clients: Vec::new(),
         }
     }
 

@@ -152,7 +152,7 @@ pub(super) fn countdowns(awaited: &[Deadline], picture: &Picture, view: &Cluster
             (a, b) => !matches!(a, Place::Row(..)) && !matches!(b, Place::Row(..)),
         };
         if is_shown && timer.left_ms > 0 && shown.len() < MAX_COUNTDOWNS && !shown.iter().any(collides) {
-            shown.push(Countdown { place, deadline, timer });
+            shown.push(Countdown { place, deadline, timer, client: None });
         }
     }
     shown
