@@ -202,7 +202,11 @@ impl Cx<'_> {
         if let Some(oldest) = replica.and_then(|log| log.tail.first()).filter(|_| has_lines) {
             let columns = self.columns() as i64;
             let most = if self.props.ui.unfolded { RecordView::KEPT as i64 } else { self.log_lines() * columns };
-            let first = oldest.offset.max(newest.end - most) / columns * columns;
+            // The record that blocks `read_committed` consumers stays in view, if the lines may scroll.
+            let blocked = replica.filter(|log| (0..log.high_watermark).contains(&log.last_stable_offset));
+            let blocked = blocked.filter(|_| !self.shown.contains(&Section::Extent));
+            let wanted = blocked.map_or(i64::MAX, |log| log.last_stable_offset).min(newest.end - most);
+            let first = oldest.offset.max(wanted) / columns * columns;
             let firsts = (first..newest.end).step_by(self.columns());
             axes = firsts.map(|first| Axis { first, subject: first, end: first + columns }).collect();
         }
@@ -210,6 +214,10 @@ impl Cx<'_> {
             let mut log = self.log(headline, None, replica, *axis);
             let is_last = index + 1 == axes.len();
             log.pins.retain(|pin| (index == 0 || pin.offset >= axis.first) && (is_last || pin.offset < axis.end));
+            // The last stable offset's line would cross the label of a log start that is folded away.
+            if log.pins.iter().any(|pin| pin.part == "last-stable-offset") && !is_last {
+                log.pins.retain(|pin| pin.part != "log-start" || pin.offset >= axis.first);
+            }
             log.start_offset = if index == 0 { log.start_offset } else { axis.first };
             log.end_offset = if is_last { log.end_offset } else { axis.end };
             let (state, tone) = match leader.0 {
