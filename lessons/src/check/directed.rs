@@ -16,6 +16,8 @@ use crate::{
 
 /// More callouts than this crowd the picture.
 const MAX_NOTES: usize = 3;
+/// The most characters that fit the main button on one line, on a phone.
+const MAX_BUTTON_LETTERS: usize = 22;
 /// The most combinations of a free step's knobs that are tried.
 const MAX_TRIES: usize = 60;
 
@@ -135,6 +137,10 @@ impl Check<'_> {
         }
         let premise = &take.plan.opening.variables;
         let ending = &take.outcome.variables;
+        let button = markdown::plain(&premise.fill(captions.line("button").unwrap_or_default()));
+        if is_editorial && button.chars().count() > MAX_BUTTON_LETTERS {
+            problems.push(format!("the button {button:?} has more than {MAX_BUTTON_LETTERS} characters"));
+        }
         let lines = ["instruction", "button", "question", "target", "hint", "aside"].map(|label| captions.line(label));
         let opening_texts =
             lesson.words.paragraphs(&captions.key).iter().map(String::as_str).chain(lines.into_iter().flatten());

@@ -119,6 +119,15 @@ fn only_an_incident_states_its_minutes() {
 }
 
 #[test]
+fn only_the_course_limits_the_length_of_a_button() {
+    let files = broken_in(folder("first-record"), "en.md", "- button: Pause A", "- button: Pause the consumer A now");
+    let lesson = Lesson::read(&files).expect("the lesson still loads");
+    let problems = |rules| Vec::from_iter(check::check_steps(rules, &lesson).iter().map(ToString::to_string));
+    assert!(problems(check::Rules::Course).concat().contains("has more than 22 characters"));
+    assert_eq!(problems(check::Rules::Basic), Vec::<String>::new());
+}
+
+#[test]
 fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
     // Each case: file, original text, replacement, text that locates the line, expected message.
     let cases = [
