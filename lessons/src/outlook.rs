@@ -3,7 +3,7 @@
 use lab_sim::sim::World;
 
 use crate::{
-    Lesson, Progress, SceneStep, Step, StepKind,
+    Lesson, Progress, SceneStep, Script, Step, StepKind, Variables,
     fork::{self, Reveal},
     line,
     model::step_lines,
@@ -30,6 +30,24 @@ impl Step {
 }
 
 impl Lesson {
+    /// Returns the fewest moves with which a right script solves the lesson. The actions of one offer are one move.
+    pub fn fewest_moves(&self, variables: &Variables) -> usize {
+        let offers = self.steps.iter().flat_map(|step| &step.offer);
+        let offers = Vec::from_iter(offers.map(|offer| actions(line::split(offer), variables)));
+        let moves = |script: &Script| {
+            let all = actions(script.lines.iter().map(String::as_str), variables);
+            let mut rest = &all[..];
+            let mut count = 0;
+            while !rest.is_empty() {
+                let longest = offers.iter().map(|offer| performed_by(offer, rest)).max().unwrap_or(0);
+                rest = &rest[longest.max(1)..];
+                count += 1;
+            }
+            count
+        };
+        self.scripts.iter().filter(|script| script.fails.is_none()).map(moves).min().unwrap_or_default()
+    }
+
     /// Returns the `- reply:` line that follows the offer with this index in the step's text.
     pub fn offer_reply(&self, step: &Step, offer: usize) -> Option<&str> {
         let items = self.words.items(&format!("step.{}", step.name));
@@ -155,6 +173,25 @@ impl<'a> Rehearsal<'a> {
             && self.run("wait 0s")
             && self.progress.passed
     }
+}
+
+/// Returns those of `lines` that act on the cluster, with their values.
+fn actions<'a>(lines: impl Iterator<Item = &'a str>, variables: &Variables) -> Vec<String> {
+    lines.filter(|line| line::is_action(line)).map(|line| variables.fill(line)).collect()
+}
+
+/// Returns the number of leading `actions` that `offer` performs, or 0 if it performs others. It may skip a `try`.
+fn performed_by(offer: &[String], actions: &[String]) -> usize {
+    let mut count = 0;
+    for line in offer {
+        let optional = line.strip_prefix("try ");
+        if actions.get(count).is_some_and(|action| action == line || Some(action.as_str()) == optional) {
+            count += 1;
+        } else if optional.is_none() {
+            return 0;
+        }
+    }
+    count
 }
 
 #[cfg(test)]

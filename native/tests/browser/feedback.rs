@@ -154,7 +154,8 @@ async fn the_chosen_path_decides_what_comes_next() {
     page.find("link", &format!("{}, 1 of {}", path.title, path.lessons.len())).await;
     learner.go_to(path.entries()[0].steps - 1).await;
     let second = path.entries()[1];
-    page.press_button(&format!("Next: {}", second.title)).await;
+    assert_eq!(page.text(".ls-action .is-onward").await, format!("Next: {}", second.title));
+    page.press_button("Next lesson").await;
     page.until("the next lesson", "location.hash", |hash| *hash == format!("#lesson={}", second.name)).await;
     page.until("its first step", PLACE, |place| place.as_str().is_some_and(|it| it.starts_with("Step 1 "))).await;
 

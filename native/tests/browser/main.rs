@@ -24,6 +24,7 @@ mod directed;
 mod exported;
 mod feedback;
 mod fit;
+mod forward;
 mod groups;
 mod handbook;
 mod home;

@@ -31,10 +31,13 @@ export async function lesson(page, host) {
   await page.press('Crash the leader');
   await page.shows('.dr-after', /An acknowledged record can be lost/);
   await page.screenshot('lesson');
-  assert.equal(await page.evaluate(`getComputedStyle(document.querySelector('.word')).textDecorationLine`), 'underline');
 
   await page.press('Next', '.ls-action > .is-primary');
   await page.shows('.dr-opening', /can mean one/);
+
+  await page.follow('#lesson=first-record&step=read');
+  await page.shows('.dr-opening .word', /broker/);
+  assert.equal(await page.evaluate(`getComputedStyle(document.querySelector('.word')).textDecorationLine`), 'underline');
 }
 
 /** @type {Journey} */

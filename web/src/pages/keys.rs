@@ -5,6 +5,7 @@ use lab_runtime::view::{Action, ProcessState};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
+use super::frame;
 use crate::{
     base::roving,
     state::{
@@ -59,17 +60,31 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
     if ui.dialog.is_none() && !event.alt_key() && !event.ctrl_key() && roving::handle(event, target.as_ref()) {
         return event.prevent_default();
     }
-    let range = target.as_ref().is_some_and(|t| t.get_attribute("type").as_deref() == Some("range"));
-    if (["INPUT", "SELECT", "TEXTAREA"].contains(&tag.as_str()) && !range) || ui.dialog.is_some() {
+    if ui.dialog.is_some() || !ui.settings.shortcuts || event.ctrl_key() || event.meta_key() || event.alt_key() {
         return;
     }
-    if !ui.settings.shortcuts || event.ctrl_key() || event.meta_key() || event.alt_key() {
+
+    let kind = target.as_ref().and_then(|target| target.get_attribute("type")).unwrap_or_default();
+    let range = kind == "range";
+    let is_field = ["INPUT", "SELECT", "TEXTAREA"].contains(&tag.as_str()) && !range;
+    // A radio button has no use for Enter, which therefore leads on from a free step's setting.
+    if let Some(course) =
+        snapshot.course.as_ref().filter(|_| (!is_field || kind == "radio") && !event.default_prevented())
+    {
+        let is_handled = frame::keys::handle(event, target.as_ref(), lab, course);
+        if is_handled {
+            return event.prevent_default();
+        }
+    }
+    if is_field {
         return;
     }
+
     // A focused slider keeps its own keys. Space toggles playback, since Enter presses a focused button.
     let has_scene = snapshot.course.is_some();
+    let is_scrolling = has_scene && target.as_ref().is_some_and(|it| it.matches(frame::keys::SCROLLS).unwrap_or(false));
     let is_taken = match key.as_str() {
-        "ArrowRight" | "ArrowLeft" | "Home" | "End" => range,
+        "ArrowRight" | "ArrowLeft" | "Home" | "End" => range || is_scrolling,
         // In a scene lesson, Space presses a focused button as usual, and the slash opens search.
         " " => has_scene && ["BUTTON", "SUMMARY"].contains(&tag.as_str()),
         "/" => has_scene,

@@ -2,8 +2,8 @@
 
 use lab_lessons::{
     Entry,
-    course::{LearningPath, PathChallenge},
-    course_entries,
+    course::{self, CORE, LearningPath, PathChallenge},
+    course_entries, glossary,
 };
 
 use super::{
@@ -16,6 +16,16 @@ use super::{
 pub(crate) enum Stop {
     Lesson(&'static Entry),
     Challenge(&'static PathChallenge),
+}
+
+/// The way on from a finished lesson or challenge.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Onward {
+    /// A text that fits a narrow button.
+    pub button: &'static str,
+    /// A text with the destination's title.
+    pub label: String,
+    pub address: String,
 }
 
 impl Stop {
@@ -49,9 +59,10 @@ impl Stop {
         matches!(self.status(memory), Status::NotStarted | Status::InProgress)
     }
 
-    fn link(self) -> (String, String) {
-        let label = if self.is_lesson() { "Next" } else { "Next challenge" };
-        (format!("{label}: {}", self.title()), self.address())
+    fn link(self) -> Onward {
+        let (button, label) =
+            if self.is_lesson() { ("Next lesson", "Next") } else { ("Next challenge", "Next challenge") };
+        Onward { button, label: format!("{label}: {}", self.title()), address: self.address() }
     }
 }
 
@@ -89,8 +100,8 @@ pub(crate) fn unfinished_outside(memory: &Memory, path: &LearningPath) -> Option
         .max_by(|a, b| used_ms(a).total_cmp(&used_ms(b)))
 }
 
-/// Returns the label and the address of what follows the lesson `name`.
-pub(crate) fn after_lesson(memory: &Memory, name: &str) -> (String, String) {
+/// Returns what follows the lesson `name`.
+pub(crate) fn after_lesson(memory: &Memory, name: &str) -> Onward {
     let is_it = |stop: Stop| matches!(stop, Stop::Lesson(lesson) if lesson.name == name);
     let path = memory.learning_path();
     let link = match path {
@@ -103,14 +114,31 @@ pub(crate) fn after_lesson(memory: &Memory, name: &str) -> (String, String) {
             .or_else(|| after(memory, None, is_it))
             .map(Stop::link),
     };
-    link.unwrap_or_else(|| ("Practise for an interview".into(), "#interview".into()))
+    link.unwrap_or_else(|| Onward {
+        button: "Interview practice",
+        label: "Practise for an interview".into(),
+        address: "#interview".into(),
+    })
 }
 
-/// Returns the label and the address of what follows the challenge `name`, if it is on the learner's path.
-pub(crate) fn after_challenge(memory: &Memory, name: &str) -> Option<(String, String)> {
+/// Returns what follows the challenge `name`, if it is on the learner's path.
+pub(crate) fn after_challenge(memory: &Memory, name: &str) -> Option<Onward> {
     let path = memory.learning_path().filter(|path| path.challenges().any(|it| it.name == name))?;
     let is_it = |stop: Stop| matches!(stop, Stop::Challenge(it) if it.name == name);
     Some(after(memory, Some(path), is_it).map_or(finish(path), Stop::link))
+}
+
+/// Returns the glossary's terms that were introduced two or more lessons before the lesson `name`, in the order of the
+/// learner's path, the core path or else the whole course.
+pub(crate) fn familiar_terms(memory: &Memory, name: &str) -> Vec<&'static str> {
+    let mut paths = memory.learning_path().into_iter().chain(course::path(CORE));
+    let lessons = match paths.find(|path| path.lessons.contains(&name)) {
+        Some(path) => path.entries(),
+        None => course_entries().iter().collect(),
+    };
+    let place = lessons.iter().position(|lesson| lesson.name == name).unwrap_or(0);
+    let forms = lessons[..place.saturating_sub(1)].iter().flat_map(|lesson| lesson.introduces);
+    forms.filter_map(|form| glossary::word(form)).map(|word| word.name).collect()
 }
 
 /// Returns the first unfinished stop after the one that `is_it` accepts, or else the first unfinished lesson before it.
@@ -121,13 +149,17 @@ fn after(memory: &Memory, path: Option<&LearningPath>, is_it: impl Fn(Stop) -> b
     candidates.find(|stop| !is_it(*stop) && stop.is_open(memory))
 }
 
-fn finish(path: &LearningPath) -> (String, String) {
-    (format!("Finish: {}", path.title), format!("#course={}", path.name))
+fn finish(path: &LearningPath) -> Onward {
+    Onward {
+        button: "Finish the path",
+        label: format!("Finish: {}", path.title),
+        address: format!("#course={}", path.name),
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use lab_lessons::course::{self, CORE, paths};
+    use lab_lessons::course::paths;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
@@ -151,7 +183,7 @@ mod tests {
             assert_eq!(stops.len(), path.lessons.len() + path.challenges().count());
             for (index, stop) in stops.iter().enumerate() {
                 assert_eq!(continues(&memory), stop.address());
-                let (_, address) = match stop {
+                let Onward { address, .. } = match stop {
                     Stop::Lesson(lesson) => {
                         pass(&mut memory, lesson.name);
                         after_lesson(&memory, lesson.name)
@@ -161,7 +193,7 @@ mod tests {
                         after_challenge(&memory, it.name).expect("it is on the path")
                     }
                 };
-                assert_eq!(address, stops.get(index + 1).map_or(finish(path).1, |stop| stop.address()));
+                assert_eq!(address, stops.get(index + 1).map_or(finish(path).address, |stop| stop.address()));
             }
         }
     }
@@ -175,10 +207,10 @@ mod tests {
         pass(&mut memory, "lost-answer");
         pass(&mut memory, "groups-share-partitions");
         assert_eq!(continues(&memory), "#lesson=leave-or-crash");
-        assert_eq!(after_lesson(&memory, "tls-and-sasl").1, "#lesson=leave-or-crash");
+        assert_eq!(after_lesson(&memory, "tls-and-sasl").address, "#lesson=leave-or-crash");
         core.lessons.iter().for_each(|name| pass(&mut memory, name));
         assert_eq!(continues(&memory), "#challenge=first-producer");
-        assert_eq!(after_lesson(&memory, "tls-and-sasl").1, "#lesson=acls");
+        assert_eq!(after_lesson(&memory, "tls-and-sasl").address, "#lesson=acls");
     }
 
     #[test]
@@ -191,7 +223,7 @@ mod tests {
         assert_eq!(unfinished_outside(&memory, core).map(|lesson| lesson.name), Some("isr"));
         pass(&mut memory, "isr");
         assert_eq!(unfinished_outside(&memory, core), None);
-        assert_eq!(after_lesson(&memory, "isr").1, "#lesson=bootstrap-servers");
+        assert_eq!(after_lesson(&memory, "isr").address, "#lesson=bootstrap-servers");
     }
 
     #[test]

@@ -75,7 +75,7 @@ pub(super) fn Workbench(ContentProps { content }: &ContentProps) -> Html {
         content,
         seed: latest.as_ref().map_or(1, |outcome| outcome.report.seed),
         outcome: latest.filter(|_| runner.status == Status::Idle),
-        next: (*next).clone(),
+        next: (*next).clone().map(|next| (next.label, next.address)),
         runner,
         reports,
         redraw,

@@ -3,23 +3,24 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{Lesson, StepKind};
+use lab_lessons::{Kind, Lesson, StepKind};
 use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
+use web_sys::{HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
-use super::reply::reply;
+use super::{question, reply::reply};
 use crate::{
     base::icon::Glyph,
     state::{
         context::use_lab,
         lab::{ActiveQuestion, CourseView, Lab, StepPhase, Verdict},
         memory::{Memory, SavedPosition},
-        path,
+        path::{self, Onward},
     },
     views::widgets::markdown::formatted,
 };
 
+pub(super) const MAIN_BUTTON: &str = ".ls-action > .is-primary";
 const RUN: &str = "Run the cluster";
 
 #[derive(Properties, PartialEq)]
@@ -35,6 +36,8 @@ enum Primary {
     /// Runs the current lesson step and starts playback. The string is the button's label.
     Run(String),
     Pause,
+    /// Leads to the question, which has no answer yet.
+    Choose,
     LockIn,
     Next,
     BackToMyRun,
@@ -42,11 +45,11 @@ enum Primary {
     Watch,
     Undo,
     Replay,
-    /// The button opens another page of the site. Holds the button's label and the URL fragment to open.
-    Go(String, String),
+    /// Opens what follows the lesson.
+    Go(Onward),
     Restart,
-    /// The primary button is disabled, and shows this label. Used while the lesson waits for the learner's action or
-    /// answer, or for a live cluster to reach the expected state.
+    /// The primary button is disabled, and shows this label. Used while the lesson waits for the learner's action, or
+    /// for a live cluster to reach the expected state.
     Wait(&'static str),
 }
 
@@ -78,7 +81,7 @@ impl Primary {
                 } else if props.is_summary {
                     Self::after(course)
                 } else {
-                    Self::Wait("Lock in")
+                    Self::Choose
                 }
             }
             _ if props.is_summary => Self::after(course),
@@ -98,34 +101,41 @@ impl Primary {
     /// Returns what the primary button does on the summary shown at the end of a lesson. If the learner did not pass,
     /// the button restarts the lesson. Otherwise it leads on along the learner's path.
     fn after(course: &CourseView) -> Self {
-        let (label, address) = path::after_lesson(&Memory::load(), &course.name);
-        if course.passed { Self::Go(label, address) } else { Self::Restart }
+        if course.passed { Self::Go(path::after_lesson(&Memory::load(), &course.name)) } else { Self::Restart }
     }
 
-    fn content(&self) -> Html {
+    fn content(&self, is_question_in_view: bool) -> Html {
         match self {
             Self::Run(label) => html! { <><Glyph name="play" />{ label }</> },
             Self::Pause => html! { <><Glyph name="pause" />{ "Pause the step" }</> },
-            Self::LockIn => html! { { "Lock in" } },
+            Self::Choose if !is_question_in_view => html! { <>{ "Answer the question" }<Glyph name="down" /></> },
+            Self::Choose | Self::LockIn => html! { { "Lock in" } },
             Self::Next => html! { <>{ "Next" }<Glyph name="arrow" /></> },
             Self::BackToMyRun => html! { { "Back to my run" } },
             Self::Watch => html! { <><Glyph name="play" />{ "Continue" }</> },
             Self::Undo => html! { <><Glyph name="replay" />{ "Undo this move" }</> },
             Self::Replay => html! { <><Glyph name="replay" />{ "Try the step again" }</> },
-            Self::Go(label, _) => html! { <>{ label }<Glyph name="arrow" /></> },
+            Self::Go(onward) => html! { <>{ onward.button }<Glyph name="arrow" /></> },
             Self::Restart => html! { <><Glyph name="replay" />{ "Restart the lesson" }</> },
             Self::Wait(label) => html! { { *label } },
         }
+    }
+
+    /// Whether a key must lead to the question instead. An ordering has an answer before the learner has given one.
+    fn asks(&self, course: &CourseView) -> bool {
+        let kind = course.active.as_ref().and_then(|active| active.question.as_ref().ok()).map(|it| it.kind);
+        *self == Self::Choose || *self == Self::LockIn && kind == Some(Kind::Order)
     }
 
     fn press(&self, lab: &Lab, step: usize) {
         match self {
             Self::Run(_) => lab.run_step(),
             Self::Pause => lab.play(false),
+            Self::Choose => question::show(),
             Self::LockIn => lab.lock_in(),
             Self::Next => lab.go_to_step(step + 1),
             Self::BackToMyRun => lab.back_to_my_run(),
-            Self::Go(_, address) => drop(gloo::utils::window().location().set_hash(address)),
+            Self::Go(onward) => drop(gloo::utils::window().location().set_hash(&onward.address)),
             Self::Restart => restart(lab),
             Self::Watch => lab.play(true),
             Self::Undo => lab.undo_move(),
@@ -141,13 +151,27 @@ pub(super) fn is_repeated_click(event: &MouseEvent) -> bool {
     event.detail() > 1
 }
 
+pub(super) fn element(selector: &str) -> Option<HtmlElement> {
+    gloo::utils::document().query_selector(selector).ok()??.dyn_into().ok()
+}
+
 pub(super) fn exists(selector: &str) -> bool {
     matches!(gloo::utils::document().query_selector(selector), Ok(Some(_)))
 }
 
 pub(crate) fn focus(selector: &str) {
-    let found = gloo::utils::document().query_selector(selector).ok().flatten();
-    found.and_then(|it| it.dyn_into::<HtmlElement>().ok()).into_iter().for_each(|it| drop(it.focus()));
+    if let Some(found) = element(selector) {
+        let _ = found.focus();
+    }
+}
+
+/// Scrolls as little as brings the element `selector` into view.
+pub(super) fn reveal(selector: &str) {
+    let how = ScrollIntoViewOptions::new();
+    how.set_block(ScrollLogicalPosition::Nearest);
+    if let Some(found) = element(selector) {
+        found.scroll_into_view_with_scroll_into_view_options(&how);
+    }
 }
 
 /// Scrolls to an incident's goals and offers, which on a phone are below the picture.
@@ -166,6 +190,7 @@ pub(super) fn restart(lab: &Lab) {
 pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let (lab, course, button) = (use_lab(), &props.course, use_node_ref());
     let hinted = use_state_eq(|| None::<usize>);
+    let is_question_in_view = question::use_is_in_view();
     let phase = course.scene.phase;
     let verdict = course.scene.reply.as_ref().map(|reply| reply.verdict);
     use_focus_when_lost(&button, (course.step, phase, verdict, course.active.as_ref().map(ActiveQuestion::is_open)));
@@ -180,7 +205,10 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     };
     let hint = text("hint").filter(|_| phase != StepPhase::Done);
     let is_hinted = hint.is_some() && *hinted == Some(course.step);
+    let primary = Primary::of(props, &lesson, lab.is_live());
     let (line, glyph, class) = match phase {
+        // A lesson's title would not fit the button.
+        _ if let Primary::Go(onward) = &primary => (Some(onward.label.clone()), "book", "is-onward"),
         _ if verdict == Some(Verdict::Lost) && !is_hinted => (None, "", ""),
         // An offer can complete the step without being the answer that the step asks for.
         StepPhase::Done if course.scene.took_other_offer => (text("result"), "info", ""),
@@ -188,7 +216,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
         _ if is_hinted => (hint.clone(), "bulb", ""),
         _ => (text("instruction"), "arrow", ""),
     };
-    let primary = Primary::of(props, &lesson, lab.is_live());
+    let is_disabled = matches!(primary, Primary::Wait(_)) || primary == Primary::Choose && is_question_in_view;
     let step = course.step;
     let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {
         let lab = lab.clone();
@@ -227,7 +255,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
                     if !course.is_incident && verdict != Some(Verdict::Lost) { { offers(&lab, course) } }
                 </div>
             }
-            <button class="ui-button is-primary" ref={button} {onclick} aria-disabled={matches!(primary, Primary::Wait(_)).then_some("true")}>{ primary.content() }</button>
+            <button class="ui-button is-primary" ref={button} {onclick} aria-disabled={is_disabled.then_some("true")} data-asks={primary.asks(course).then_some("")}>{ primary.content(is_question_in_view) }</button>
             <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.go_to_step(step - 1))) } }</span>
             <span class="ls-help">{ help }</span>
         </div>

@@ -9,11 +9,13 @@ mod evidence;
 pub(crate) mod exercise;
 mod incident;
 pub(crate) mod inspect;
+pub(crate) mod keys;
 mod navigation;
 mod pane;
 mod picker;
 pub(crate) mod playback;
 mod prose;
+mod question;
 mod reply;
 pub(crate) mod snippet;
 mod summary;
@@ -77,7 +79,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     let has_status = (layout != Some("is-text-first") || step.highlights.is_empty()) && !snapshot.shows_only_metrics();
     html! {
         <div class={classes!("ui-site", "ls-frame", layout, is_inspecting.then_some("is-inspecting"))} {onpointerover} {onfocusin}>
-            <button class="skip" onclick={|_: MouseEvent| action::focus(".ls-action > .is-primary")}>{ "Skip to the main button" }</button>
+            <button class="skip" onclick={|_: MouseEvent| action::focus(action::MAIN_BUTTON)}>{ "Skip to the main button" }</button>
             <SiteHeader section={Section::Course} title={title} />
             <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} side={side.clone().unwrap_or_default()} pointed={(*pointed).clone()} />
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">

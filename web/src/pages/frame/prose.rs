@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::{
     base::icon::Glyph,
-    state::model::key::KeyStyle,
+    state::{lab::CourseView, model::key::KeyStyle},
     views::widgets::{
         markdown::{formatted_with, paragraph_with},
         text::{linked, split_suffix, unbroken},
@@ -18,11 +18,12 @@ pub(super) struct Prose<'a> {
     variables: &'a Variables,
     pointed: Option<&'a Part>,
     explained: Vec<&'static str>,
+    familiar: &'a [&'static str],
 }
 
 impl<'a> Prose<'a> {
-    pub(super) fn new(variables: &'a Variables, pointed: Option<&'a Part>) -> Self {
-        Self { variables, pointed, explained: Vec::new() }
+    pub(super) fn new(course: &'a CourseView, variables: &'a Variables, pointed: Option<&'a Part>) -> Self {
+        Self { variables, pointed, explained: Vec::new(), familiar: &course.familiar_terms }
     }
 
     /// Renders lesson text as HTML, replacing each variable with its value. A sentence is omitted if one of its
@@ -40,8 +41,8 @@ impl<'a> Prose<'a> {
 
     fn spans(&mut self, spans: Vec<Inline>) -> Html {
         let mut piece = |piece| match piece {
-            Inline::Plain(text) => linked(&text, &mut self.explained),
-            Inline::Strong(text) => html! { <b>{ linked(&text, &mut self.explained) }</b> },
+            Inline::Plain(text) => linked(&text, &mut self.explained, self.familiar),
+            Inline::Strong(text) => html! { <b>{ linked(&text, &mut self.explained, self.familiar) }</b> },
             Inline::Code(text) => html! { <code>{ text }</code> },
             Inline::Tie { text, part } => tie(&text, &Part::parse(&part), self.pointed, &mut self.explained),
         };

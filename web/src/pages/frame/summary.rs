@@ -42,7 +42,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     if !course.passed {
         return html! { <><h2>{ "Not finished yet" }</h2><p>{ "This run has missed a goal. Go back and replay a step, or restart the lesson." }</p></> };
     }
-    let (words, mut prose) = (&lesson.words, Prose::new(&course.variables, None));
+    let (words, mut prose) = (&lesson.words, Prose::new(course, &course.variables, None));
     let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
     let heading =
         if course.is_incident { "Incident solved".into() } else { course.variables.fill(words.heading(&key)) };

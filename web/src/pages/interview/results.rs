@@ -99,7 +99,8 @@ fn after_test(lesson: &Entry) -> Html {
     let memory = Memory::load();
     let (text, (label, href)) = match memory.status(lesson) {
         Status::TestedOut | Status::Done => {
-            (format!("You can skip “{}”.", lesson.title), path::after_lesson(&memory, lesson.name))
+            let next = path::after_lesson(&memory, lesson.name);
+            (format!("You can skip “{}”.", lesson.title), (next.label, next.address))
         }
         _ => (
             "To test out, every question must be right at the first attempt.".to_owned(),

@@ -12,7 +12,10 @@ use super::{progress::Progress, reset::ResetForm, share::ShareForm, word::Glossa
 use crate::{
     base::icon::Hotkey,
     pages::{
-        frame::exercise::{self, ExerciseSteps},
+        frame::{
+            self,
+            exercise::{self, ExerciseSteps},
+        },
         keys::KEYS,
     },
     state::{
@@ -61,7 +64,10 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
     let inside = Callback::from(|event: MouseEvent| event.stop_propagation());
     let (title, body) = match dialog {
         Dialog::Build => ("Build a cluster", html! { <Builder seed={props.snapshot.seed.unwrap_or(1)} /> }),
-        Dialog::Help => ("Keys and commands", html! { <Help /> }),
+        Dialog::Help => (
+            "Keys and commands",
+            html! { <Help is_lesson={props.snapshot.course.is_some() && props.snapshot.interview.is_none()} /> },
+        ),
         Dialog::Words => ("Glossary", html! { <Glossary /> }),
         Dialog::Settings => {
             ("Settings", html! { <SettingsForm settings={props.ui.settings.clone()} seed={props.snapshot.seed} /> })
@@ -109,11 +115,25 @@ fn trap_focus(event: &KeyboardEvent, panel: &NodeRef) {
     }
 }
 
+#[derive(Properties, PartialEq)]
+struct HelpProps {
+    is_lesson: bool,
+}
+
 #[component]
-fn Help() -> Html {
+fn Help(props: &HelpProps) -> Html {
+    let list = |keys: &[(&'static str, &'static str)]| {
+        html! { <dl class="keys">{ for keys.iter().map(|(key, what)| html! { <><dt><kbd>{ *key }</kbd></dt><dd>{ *what }</dd></> }) }</dl> }
+    };
     html! {
         <>
-            <dl class="keys">{ for KEYS.iter().map(|(key, what)| html! { <><dt><kbd>{ *key }</kbd></dt><dd>{ *what }</dd></> }) }</dl>
+            if props.is_lesson {
+                <h2>{ "In a lesson" }</h2>
+                { list(&frame::keys::KEYS) }
+                <p>{ "A focused slider, such as the timeline, keeps its own arrow keys. So do a field and a group of options." }</p>
+                <h2>{ "Other keys, and those of Inspect" }</h2>
+            }
+            { list(&KEYS) }
             <h2>{ "Console commands" }</h2>
             <p class="mono small" style="white-space:pre-wrap">{ words::commands() }</p>
         </>

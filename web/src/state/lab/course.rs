@@ -21,6 +21,7 @@ use super::{
 use crate::state::{
     backend::{Backend, Session, Sim},
     memory::{LessonProgress, Memory, SavedPosition},
+    path,
 };
 
 /// A lesson and the learner's progress in it. Its steps are run in `steps.rs`, and its questions in `question.rs`.
@@ -48,9 +49,9 @@ pub struct Course {
     remembered: Option<LessonProgress>,
     /// Whether the lesson was opened to review a prediction.
     is_review: bool,
-    /// How many actions on the cluster the learner needed to pass the lesson, that is, to meet all its goals. `None`
-    /// until the lesson is passed.
-    passed_with: Option<usize>,
+    /// The number of moves with which the learner met all goals, and the fewest that do. `None` until then.
+    passed_with: Option<(usize, usize)>,
+    familiar_terms: Rc<[&'static str]>,
     /// The learner's position in the lesson, as last saved to storage.
     left: SavedPosition,
     pub(super) stepper: Stepper,
@@ -80,9 +81,11 @@ pub struct CourseView {
     pub steps: usize,
     pub goals: Vec<GoalState>,
     pub passed: bool,
-    /// The learner's score for the lesson, as (number of actions that the learner took, fewest actions needed to pass).
+    /// The learner's score for the lesson, as (number of moves that the learner made, fewest moves needed to pass).
     /// `None` until the lesson is passed.
     pub acts: Option<(usize, usize)>,
+    /// The glossary's terms that the text no longer underlines.
+    pub(crate) familiar_terms: Rc<[&'static str]>,
     pub active: Option<ActiveQuestion>,
     /// The stored answer to the current step's prediction, and whether it was right.
     pub(crate) answer: Option<(String, bool)>,
@@ -125,6 +128,8 @@ impl Course {
                 _ => course.stepper.has_started = true,
             }
         }
+        // A position of an earlier release has only the actions, of which one move may have performed several.
+        course.moves.count = left.moves.or(backend.action_count()).unwrap_or_default();
         left.queued_lines.into_iter().for_each(|count| course.resume_lines(count));
         course.left = left;
         course.director = directed::is_directed(&course.lesson).then(Director::default);
@@ -176,6 +181,7 @@ impl Course {
 
     pub(super) fn about(lesson: Rc<Lesson>, progress: Progress, begin: ClusterView, backend: &Backend) -> Self {
         Self {
+            familiar_terms: path::familiar_terms(&Memory::load(), &lesson.name).into(),
             lesson,
             progress,
             active: None,
@@ -221,6 +227,7 @@ impl Course {
             step_name: self.lesson.steps.get(self.progress.step).map(|step| step.name.clone()),
             step_start_us: self.stepper.starts.get(&self.progress.step).map(|start| start.0),
             queued_lines: self.queued_lines(),
+            moves: Some(self.moves.count).filter(|count| *count > 0),
             is_directed: self.director.is_some(),
             tries: self.director.as_ref().map(|it| it.stored_tries.clone()).unwrap_or_default(),
             stepped: learner.stepped,
@@ -391,7 +398,8 @@ impl Course {
         let events = backend.events_since(self.progress.evidence.seen() as usize);
         self.progress.observe(&self.lesson, view, &events);
         if self.progress.passed && self.passed_with.is_none() {
-            self.passed_with = backend.action_count().map(|count| count + self.moves.undone);
+            let fewest = self.lesson.fewest_moves(&self.progress.variables(&self.lesson));
+            self.passed_with = backend.seed().map(|_| (self.moves.count, fewest));
         }
         if self.remembered.is_some() {
             self.save_progress();
@@ -427,7 +435,8 @@ impl Course {
                 .into_iter()
                 .map(|goal| GoalState { met: goal.met || progress.passed, ..goal })
                 .collect(),
-            acts: self.passed_with.map(|acts| (acts, lesson.par())),
+            acts: self.passed_with,
+            familiar_terms: self.familiar_terms.clone(),
             passed: progress.passed,
             active: self.active.clone(),
             answer: match self.kind() {

@@ -50,7 +50,7 @@ struct Shown {
     undecided: Option<Plan>,
     premise: Rc<Picture>,
     ending: Rc<Picture>,
-    /// Whether the cluster has left the take, through Inspect or `window.lab`.
+    /// Whether an action has made the cluster leave the take, through Inspect or `window.lab`.
     is_altered: bool,
     /// The take's motion, which is computed when it is first needed.
     reel: OnceCell<Reel>,
@@ -209,8 +209,7 @@ impl Course {
         }
         let Some(director) = self.director.as_mut().filter(|_| self.back_to.is_none()) else { return };
         let Some(shown) = &mut director.shown else { return };
-        let has_run_on = shown.phase == StepPhase::Ready && backend.now() != shown.take.starts_at();
-        shown.is_altered |= has_run_on || current(backend) != 0;
+        shown.is_altered |= current(backend) != 0;
         shown.follow(backend.now());
 
         let is_at_end = !shown.is_altered && shown.screen.is_none() && backend.now() >= shown.take.ends_at();

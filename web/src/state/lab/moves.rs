@@ -17,8 +17,8 @@ const MAX_CHANGES: usize = 3;
 #[derive(Default)]
 pub(super) struct Moves {
     done: Vec<Move>,
-    /// The number of moves that were undone or replayed.
-    pub(super) undone: usize,
+    /// The number of moves so far, including those that were undone. An offer is one move, whatever it performs.
+    pub(super) count: usize,
     review_at: Option<Time>,
     outlook: Option<Outlook>,
     /// The text of the clause that can no longer hold, if the lesson was judged lost.
@@ -83,7 +83,7 @@ impl Moves {
 
     /// Drops all moves but the first `kept`, and the review of them.
     pub(super) fn take_back(&mut self, kept: usize) {
-        self.undone += self.done.drain(kept..).count();
+        self.done.truncate(kept);
         (self.review_at, self.outlook) = (None, None);
     }
 
@@ -150,6 +150,7 @@ impl Course {
             || matches!(action, Some(Action::Produce { .. } | Action::Type { .. }));
         let unmet_before = self.progress.unmet_clauses(&self.lesson);
         let action = action.cloned();
+        self.moves.count += 1;
         self.moves.done.push(Move { step, at, offer, action, solves, sends, unmet_before, changes, seen });
         let own = || self.moves.done.iter().filter(|it| it.step == step);
         let delay_ms = match () {

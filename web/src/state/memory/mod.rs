@@ -131,6 +131,9 @@ pub struct SavedPosition {
     /// The number of lines that a running `observe` step had yet to perform.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queued_lines: Option<usize>,
+    /// The number of moves that the learner has made, if any. Releases up to 0.7.0 did not store it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) moves: Option<usize>,
     /// Whether the lesson's steps, rather than the learner's actions, produced `session`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_directed: bool,

@@ -150,6 +150,8 @@ fn fields(answer: AnswerProps) -> Html {
     };
 
     let role = (*layout == Layout::Strip && !active.is_hidden_fault()).then_some("radiogroup");
+    // A lesson's main button leads to the question.
+    let tabindex = (layout.is_in_lesson() && active.is_open()).then_some("-1");
     let controls = match question.kind {
         _ if active.is_hidden_fault() => {
             let key = u8::from(active.miss.is_some());
@@ -160,7 +162,7 @@ fn fields(answer: AnswerProps) -> Html {
         Kind::Order => html! { <order::Order ..answer /> },
         Kind::Words => html! { <words::OwnWords ..answer /> },
     };
-    html! { <fieldset class="choices" {role}>{ text }{ controls }</fieldset> }
+    html! { <fieldset class="choices" {role} {tabindex}>{ text }{ controls }</fieldset> }
 }
 
 /// Renders the learner's place in the life cycle of a prediction.

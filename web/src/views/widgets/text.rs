@@ -7,13 +7,17 @@ use lab_lessons::{
 };
 use yew::prelude::*;
 
-/// Renders plain text with a button for each glossary term that is not `known` yet.
-pub(crate) fn linked(text: &str, known: &mut Vec<&'static str>) -> Html {
+/// Renders plain text with a button for each glossary term that is not `known` yet. A `familiar` term looks like any
+/// other word, and is explained only when it is pointed at.
+pub(crate) fn linked(text: &str, known: &mut Vec<&'static str>, familiar: &[&str]) -> Html {
     let mut pieces = glossary::find(text, known).into_iter().peekable();
     let mut html = Vec::new();
     while let Some(piece) = pieces.next() {
         html.push(match piece {
             Piece::Text(text) => html! { { text } },
+            Piece::Word(form, word) if familiar.contains(&word.name) => {
+                html! { <span class="ls-familiar" data-word={word.name}>{ form }</span> }
+            }
             Piece::Word(form, word) => {
                 let mut suffix = "";
                 if let Some(Piece::Text(rest)) = pieces.peek_mut() {

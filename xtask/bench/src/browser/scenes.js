@@ -74,8 +74,8 @@
     if (primary.textContent.startsWith("Pause")) return;
     const inPicture = find(".dr-press:not(.is-reserved)");
     if (inPicture) return inPicture.click();
-    if (primary.textContent.startsWith("Watch this try")) return changeControl();
-    if (primary.ariaDisabled !== "true") return primary.click();
+    if (primary.textContent.startsWith("Change a setting")) return changeControl();
+    if (primary.ariaDisabled !== "true" && !("asks" in primary.dataset)) return primary.click();
     (find("form[aria-label=Question] input") ?? find(".ls-help button"))?.click();
   }
 

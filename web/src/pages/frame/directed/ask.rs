@@ -2,11 +2,17 @@
 
 use std::rc::Rc;
 
-use lab_lessons::directed::{self, Captions, Direction, Knob};
+use lab_lessons::{
+    directed::{self, Captions, Direction, Knob},
+    markdown,
+};
 use yew::prelude::*;
 
 use super::{
-    super::action::{exists, focus, is_repeated_click},
+    super::{
+        action::{MAIN_BUTTON, exists, focus, is_repeated_click, reveal},
+        question,
+    },
     result_values,
 };
 use crate::{
@@ -25,6 +31,9 @@ use crate::{
 /// The number of missed tries after which a hint is offered.
 const MISSES: usize = 2;
 const INVALID_KNOB: &str = ".dr-knob [aria-invalid]";
+/// The controls of a free step. A stepper's field would open a phone's keyboard, so its buttons stand for it.
+const SETTING: &str = ".dr-knob :is(:checked, [type=range], [type=text], button:not([aria-disabled])), \
+    .dr-press[aria-pressed=false]";
 
 #[derive(Properties, PartialEq)]
 pub(in super::super) struct AskProps {
@@ -35,12 +44,12 @@ pub(in super::super) struct AskProps {
 /// What the main button does.
 #[derive(Clone, PartialEq)]
 enum Primary {
-    /// Nothing, because no option is selected.
+    /// Leads to the question, because no option is selected.
     Choose,
     LockIn,
     Run(String),
-    /// Plays the try on screen, which has missed its target.
-    Watch,
+    /// Leads to the controls, because the try on screen has missed its target.
+    Change,
     /// Plays a try in which the learner chooses a moment.
     Begin,
     Skip,
@@ -62,20 +71,20 @@ impl Primary {
             StepPhase::Ready if direction.play.is_some() => Self::Run(next_try()),
             StepPhase::Ready if view.prediction.as_ref().is_some_and(|it| !it.is_answered()) => Self::Choose,
             StepPhase::Ready if view.is_predicting() => Self::LockIn,
-            StepPhase::Ready if view.control.is_some() => Self::Run(line("instruction").trim_end_matches('.').into()),
             StepPhase::Ready => Self::Run(line("button")),
             StepPhase::Started if view.span.is_none() => Self::Wait,
             StepPhase::Started => Self::Skip,
-            StepPhase::Done if has_moment(direction) && !is_met => Self::Begin,
-            StepPhase::Done if direction.play.is_some() && !is_met => Self::Watch,
+            StepPhase::Done if needs_only_moment(direction, view) && !is_met => Self::Begin,
+            StepPhase::Done if direction.play.is_some() && !is_met => Self::Change,
             StepPhase::Done => Self::Next,
         }
     }
 
-    fn content(&self) -> Html {
+    fn content(&self, is_question_in_view: bool) -> Html {
         match self {
+            Self::Choose if !is_question_in_view => html! { <>{ "Make a prediction" }<Glyph name="down" /></> },
             Self::Choose | Self::LockIn => html! { { "Lock in" } },
-            Self::Watch => html! { <><Glyph name="play" />{ "Watch this try" }</> },
+            Self::Change => html! { <><Glyph name="sliders" />{ "Change a setting" }</> },
             Self::Repair => html! { { "Repair the cluster" } },
             Self::Begin => html! { <><Glyph name="play" />{ "Choose another moment" }</> },
             Self::Run(label) => html! { <><Glyph name="play" /><span>{ formatted(label) }</span></> },
@@ -88,10 +97,14 @@ impl Primary {
 
     fn press(&self, lab: &Lab, step: usize, view: &DirectedView) {
         match self {
-            Self::Choose => focus(".dr-options input"),
+            Self::Choose => question::show(),
             Self::LockIn => lab.lock_in(),
-            Self::Run(_) | Self::Watch | Self::Begin if exists(INVALID_KNOB) => focus(INVALID_KNOB),
-            Self::Run(_) | Self::Watch => lab.perform_step(),
+            Self::Run(_) | Self::Change | Self::Begin if exists(INVALID_KNOB) => focus(INVALID_KNOB),
+            Self::Run(_) => lab.perform_step(),
+            Self::Change => {
+                reveal(".dr-knobs:has(.dr-knob)");
+                focus(SETTING);
+            }
             Self::Begin => lab.begin_timed_try(),
             Self::Repair => view.faults.iter().for_each(|(_, repair)| lab.act_or_notify(repair)),
             Self::Skip => view.span.iter().for_each(|(_, end)| lab.seek_in_step(*end)),
@@ -108,21 +121,8 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     let view = &props.view;
     let step = props.step;
     let hinted = use_state_eq(|| None::<(usize, usize)>);
-    let is_first = use_mut_ref(|| true);
-    use_effect_with(
-        (step, view.phase, view.prediction.is_some() && !view.is_predicting(), view.control.is_some()),
-        move |(_, phase, is_locked, has_control)| {
-            // The control appears or disappears under the keyboard's focus.
-            let active = gloo::utils::document().active_element();
-            let is_lost =
-                crate::base::focus::is_unclaimed() || active.is_some_and(|it| it.class_list().contains("dr-press"));
-            match is_first.replace(false) {
-                false if *phase == StepPhase::Ready && *is_locked && *has_control => focus(".dr-press"),
-                false if is_lost => focus(".ls-action > .is-primary"),
-                _ => {}
-            }
-        },
-    );
+    let is_question_in_view = question::use_is_in_view();
+    use_focus(step, view);
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let Some(direction) = lesson.steps.get(step).and_then(directed::of) else { return Html::default() };
     let captions = Captions::of(&lesson, step);
@@ -148,6 +148,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         }
         () => Html::default(),
     };
+    let instruction = || view.variables.fill(captions.line("instruction").unwrap_or_default());
     let (content, status) = match () {
         () if view.is_altered => {
             (Html::default(), html! { { "You have changed the cluster, so the step's text may no longer apply." } })
@@ -162,13 +163,25 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         () if direction.play.is_some() => target(&lab, &captions, direction, view, is_hinted),
         () if let Some(active) = &view.prediction => prediction(active, &captions, view),
         () if matches!(primary, Primary::Run(_)) && view.control.is_none() => {
-            (Html::default(), formatted(&view.variables.fill(captions.line("instruction").unwrap_or_default())))
+            (Html::default(), formatted(&instruction()))
         }
         () => (Html::default(), Html::default()),
     };
-    let class =
-        classes!("ui-button", "is-primary", matches!(primary, Primary::Watch | Primary::Skip).then_some("is-plain"));
-    let disabled = matches!(primary, Primary::Choose | Primary::Wait).then_some("true");
+    let look = match primary {
+        Primary::Skip => Some("is-plain"),
+        Primary::Change => Some("is-pointing"),
+        _ => None,
+    };
+    let class = classes!("ui-button", "is-primary", look);
+    let asks = primary == Primary::Choose;
+    let disabled = (primary == Primary::Wait || asks && is_question_in_view).then_some("true");
+    // The picture has a button with the same text, so this one's name also has the instruction.
+    let name = match &primary {
+        Primary::Run(label) if view.control.is_some() && direction.play.is_none() => {
+            Some(markdown::plain(&format!("{label}: {}", instruction())))
+        }
+        _ => None,
+    };
     let onclick = Callback::from({
         let lab = lab.clone();
         let primary = primary.clone();
@@ -183,12 +196,37 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         <>
             <div class="dr-task">{ content }<p class="dr-status" role="status">{ status }</p></div>
             <div class="ls-action dr-ask">
-                <button {class} {onclick} aria-disabled={disabled}>{ primary.content() }</button>
+                <button {class} {onclick} aria-label={name} aria-disabled={disabled} data-asks={asks.then_some("")}>{ primary.content(is_question_in_view) }</button>
                 <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.go_to_step(step - 1))) } }</span>
                 <span class="ls-help">{ help }</span>
             </div>
         </>
     }
+}
+
+/// A hook that moves the focus on when the step's control appears or disappears under it.
+#[hook]
+fn use_focus(step: usize, view: &DirectedView) {
+    let is_first = use_mut_ref(|| true);
+    use_effect_with(
+        (step, view.phase, view.prediction.is_some() && !view.is_predicting(), view.control.is_some()),
+        move |(_, phase, is_locked, has_control)| {
+            let is_lost = crate::base::focus::is_unclaimed() || exists(".dr-press:focus");
+            match is_first.replace(false) {
+                false if *phase == StepPhase::Ready && *is_locked && *has_control => focus(".dr-press"),
+                false if is_lost => focus(MAIN_BUTTON),
+                _ => {}
+            }
+        },
+    );
+}
+
+/// Whether the learner can meet the target by acting at another moment of a run. Without motion, nothing runs.
+fn needs_only_moment(direction: &Direction, view: &DirectedView) -> bool {
+    let mut knobs = direction.play.iter().flat_map(|play| &play.knobs).zip(&view.knobs);
+    let has_wrong_setting =
+        knobs.any(|(knob, value)| knob.on.is_none() && *value == knob.start && *value != knob.solution);
+    has_moment(direction) && !has_wrong_setting && !less_motion()
 }
 
 fn has_moment(direction: &Direction) -> bool {
@@ -203,6 +241,11 @@ fn prediction(active: &ActiveQuestion, captions: &Captions<'_>, view: &DirectedV
         html! { <QuestionForm active={active.clone()} layout={Layout::Step} /> },
         html! { if let Some(values) = values { <span data-values={values}>{ quiz::status(active, Layout::Step) }</span> } },
     )
+}
+
+fn watch(lab: &Lab) -> Html {
+    let lab = lab.clone();
+    html! { <button class="dr-solve" onclick={move |_| lab.perform_step()}>{ "Watch this try" }</button> }
 }
 
 /// Renders a free step's target, and the reply to the try on screen or else the hint.
@@ -227,7 +270,7 @@ fn target(
             let reply = outcome.holding.first().map(|name| captions.first("reply", name)).unwrap_or_default();
             let (class, word) = if is_met { ("is-good", "Target met.") } else { ("is-bad", "Not yet.") };
             let values = result_values(reply, &outcome.variables);
-            html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ formatted(&outcome.variables.fill_known_sentences(reply)) }</> }
+            html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ formatted(&outcome.variables.fill_known_sentences(reply)) }if !is_met { { " " }{ watch(lab) } }</> }
         }
         None if has_moment(direction) && !less_motion() => {
             "While the try runs, press a button in the picture at the right moment.".into()

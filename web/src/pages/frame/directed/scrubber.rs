@@ -65,13 +65,14 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
     let is_slow = snapshot.pace.as_ref().is_some_and(|pace| pace.is_slow) || end.ms_since(start) < 1000;
     let elapsed = format!("{:.*} s", if is_slow && now > start { 3 } else { 1 }, now.ms_since(start) as f64 / 1000.0);
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
-    let is_still = view.phase == StepPhase::Ready || start == end;
+    let is_waiting = view.phase == StepPhase::Ready;
+    let is_still = is_waiting || start == end;
     let toggle = Callback::from({
         let lab = lab.clone();
         move |_: MouseEvent| lab.toggle()
     });
     html! {
-        <section class="ls-playback" aria-label="Timeline">
+        <section class={classes!("ls-playback", is_waiting.then_some("is-waiting"))} aria-label="Timeline">
             <button class="ui-icon ls-play" aria-label={label} title={label} disabled={is_still} onclick={toggle}><Glyph name={glyph} /></button>
             <div class="ls-slider" style={format!("--at:{percent:.1}%")}>
                 { for moments }

@@ -6,11 +6,15 @@ use lab_lessons::{
     Part,
     directed::{self, Captions},
 };
-use web_sys::{Element, ScrollIntoViewOptions, ScrollLogicalPosition};
+use web_sys::Element;
 use yew::prelude::*;
 
 use super::{
-    super::{action::exists, prose::Prose, snippet::snippet},
+    super::{
+        action::{exists, reveal},
+        prose::Prose,
+        snippet::snippet,
+    },
     knobs, result_values,
 };
 use crate::{
@@ -48,9 +52,9 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
         view.outcome.as_ref().filter(|it| words.has(&after) && !view.is_borrowed && (!is_free || it.is_target_met));
 
     let heading = formatted(&view.variables.fill(words.heading(&captions.key)));
-    let paragraphs = Prose::new(&view.variables, pointed.as_ref()).paragraphs(words.paragraphs(&captions.key));
+    let paragraphs = Prose::new(course, &view.variables, pointed.as_ref()).paragraphs(words.paragraphs(&captions.key));
     let variables = outcome.map_or(&view.variables, |outcome| &outcome.variables);
-    let mut prose = Prose::new(variables, pointed.as_ref());
+    let mut prose = Prose::new(course, variables, pointed.as_ref());
     // An aside could give a prediction away, so it waits for the result.
     let is_undecided = view.outcome.is_none() && directed::of(step).is_some_and(|it| it.is_prediction());
     let aside = captions.line("aside").filter(|_| !is_undecided);
@@ -105,10 +109,8 @@ fn use_scroll_to_picture(is_playing: bool, has_result: bool, tries: Option<usize
             () => &[],
         };
 
-        let how = ScrollIntoViewOptions::new();
-        how.set_block(ScrollLogicalPosition::Nearest);
-        for target in targets.iter().filter_map(|it| gloo::utils::document().query_selector(it).ok()?) {
-            target.scroll_into_view_with_scroll_into_view_options(&how);
+        for target in targets {
+            reveal(target);
         }
     });
 }

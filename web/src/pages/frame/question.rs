@@ -1,0 +1,65 @@
+//! The way from the main button to an open question, which may be out of view.
+
+use gloo::{
+    events::{EventListener, EventListenerOptions},
+    utils::window,
+};
+use wasm_bindgen::{JsCast, closure::Closure};
+use web_sys::{Element, ResizeObserver};
+use yew::prelude::*;
+
+use super::action::{element, focus, reveal};
+
+/// The stem and the controls of a lesson's open question. It can take the focus.
+pub(super) const QUESTION: &str = ".ls-pane form:not(.is-locked) > fieldset.choices";
+
+/// Scrolls to the question, and focuses it as a whole. On an option, the next arrow key would choose an answer.
+pub(super) fn show() {
+    reveal(QUESTION);
+    focus(QUESTION);
+}
+
+/// Focuses the question's first control.
+pub(super) fn enter() {
+    focus(&format!("{QUESTION} :is(input, textarea, button)"));
+}
+
+/// A hook that returns whether the whole question is in view above the main button.
+#[hook]
+pub(super) fn use_is_in_view() -> bool {
+    let is_shown = use_state_eq(|| true);
+    let measure = use_callback(is_shown.setter(), |(), is_shown| is_shown.set(is_in_view()));
+    use_effect({
+        let measure = measure.clone();
+        move || measure.emit(())
+    });
+
+    use_effect_with(measure, |measure| {
+        // A scroll event of the text's pane does not bubble.
+        let listeners = ["scroll", "resize"].map(|kind| {
+            let measure = measure.clone();
+            let options = EventListenerOptions::run_in_capture_phase();
+            EventListener::new_with_options(&window(), kind, options, move |_| measure.emit(()))
+        });
+
+        // On a phone, the picture pushes the question down once it has measured itself.
+        let measure = measure.clone();
+        let on_resize = Closure::<dyn Fn()>::new(move || measure.emit(()));
+        let observer = ResizeObserver::new(on_resize.as_ref().unchecked_ref()).ok();
+        if let (Some(observer), Some(frame)) = (&observer, element(".ls-frame")) {
+            observer.observe(&frame);
+        }
+        move || {
+            observer.iter().for_each(ResizeObserver::disconnect);
+            drop((listeners, on_resize));
+        }
+    });
+    *is_shown
+}
+
+fn is_in_view() -> bool {
+    let bounds = |selector| element(selector).map(|it| Element::get_bounding_client_rect(&it));
+    let Some(question) = bounds(QUESTION) else { return true };
+    // Layout rounds to fractions of a pixel.
+    question.top() > -1.0 && bounds(".ls-action").is_none_or(|bar| question.bottom() < bar.top() + 1.0)
+}
