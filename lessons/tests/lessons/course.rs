@@ -1,6 +1,6 @@
 //! The learning paths with their times and chapters, and the names of merged lessons.
 
-use lab_core::sim::Scenario;
+use lab_core::sim::{Scenario, World};
 use lab_lessons::{
     Entry, FOLDERS, Lesson,
     course::{self, CORE, INTERVIEW, LearningPath},
@@ -140,5 +140,26 @@ fn every_setting_of_a_lesson_takes_effect() {
         for text in changed.chain([lesson.scenario.clone()]) {
             assert_eq!(Scenario::parse(&text).unwrap().setting_warnings(), [""; 0], "{}: {text}", lesson.name);
         }
+    }
+}
+
+#[test]
+fn the_actions_of_an_offer_count_as_one_move() {
+    let expected =
+        [("access", 2), ("hanging", 1), ("operations", 2), ("pipeline", 1), ("poison", 3), ("saga", 2), ("stalled", 1)];
+    for (name, moves) in expected {
+        let lesson = lesson(&format!("incident-{name}")).expect("an incident");
+        let mut world = World::new(Scenario::parse(&lesson.scenario).expect("a scenario"), lesson.seed);
+        world.run_until(lesson.begins_at);
+        let progress = lab_lessons::Progress::begin(&lesson, &world.view());
+        assert_eq!(lesson.fewest_moves(&progress.variables(&lesson)), moves, "{name}");
+    }
+}
+
+#[test]
+fn what_is_simplified_is_a_list() {
+    for lesson in lab_lessons::lessons() {
+        let first = lesson.words.paragraphs("simplified").first();
+        assert!(first.is_none_or(|text| text.starts_with("- ")), "{}: {first:?}", lesson.name);
     }
 }
