@@ -12,11 +12,12 @@ const MIN_COLUMNS: i64 = 4;
 const SIDE_PX: [[f64; 2]; 2] = [[164.0, 200.0], [232.0, 280.0]];
 /// The least width of a column for which actors stand beside the rows, and that from which they get more than they need.
 const COLUMN_PX: [f64; 2] = [66.0, 92.0];
-/// The least width of rows without columns for which actors stand beside them.
-const LEAST_ROWS_PX: f64 = 480.0;
+/// The least width of rows without columns for which actors stand beside them, and that of messages.
+const LEAST_ROWS_PX: [f64; 2] = [480.0, 620.0];
 /// The width before the first column where nothing is folded there, and actors need the space.
 const BARE_FOLD_PX: f64 = 14.0;
 
+#[derive(Clone, Copy)]
 pub(super) struct Geometry {
     /// The width of the rows.
     pub width: f64,
@@ -71,15 +72,23 @@ impl Geometry {
         let has_card = props.surroundings.actors.iter().flatten().any(|it| it.is_left == is_left && it.is_card());
         let [least, most] = SIDE_PX[usize::from(has_card)];
 
-        let spare = |column_px: f64| match props.picture.rows.iter().any(|row| row.axis.is_some()) {
-            true => (self.column_width() - column_px) * self.columns as f64,
-            false => self.width - LEAST_ROWS_PX,
+        let rows = &props.picture.rows;
+        let has_messages = rows.iter().any(|row| matches!(row.body, Body::Messages(_)));
+        let spare = |column_px: f64| {
+            let spare = self.width - LEAST_ROWS_PX[usize::from(has_messages)];
+            let has_columns = rows.iter().any(|row| row.axis.is_some());
+            if has_columns { spare.min((self.column_width() - column_px) * self.columns as f64) } else { spare }
         };
         let fits = spare(COLUMN_PX[0]) >= least && !self.is_narrow;
         if props.surroundings.sides[index] && fits {
             self.sides[index] = spare(COLUMN_PX[1]).clamp(least, most).floor();
             self.width -= self.sides[index];
         }
+    }
+
+    /// Returns the geometry of a chart, which has no actor beside it and so takes the sides too.
+    pub fn widened(&self) -> Self {
+        Self { width: self.width + self.sides[0] + self.sides[1], ..*self }
     }
 
     pub fn has_side(&self, is_left: bool) -> bool {

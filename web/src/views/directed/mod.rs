@@ -123,11 +123,13 @@ pub(crate) fn PictureView(props: &PictureProps) -> Html {
     let area = use_node_ref();
     let size = use_size(&area);
     let geometry = Geometry::new(size.0, props);
+    let widened = geometry.widened();
     let revision = use_revision();
     let rows = Vec::from_iter(props.picture.rows.iter().map(|row| {
         let [premise, ending] =
             [0, 1].map(|at| props.extremes[at].rows.iter().find(|it| it.id == row.id).unwrap_or(row));
-        Cx { props, geometry: &geometry, row, premise, ending, revision }
+        let is_chart = matches!(row.body, Body::Plot(_) | Body::Bands(_));
+        Cx { props, geometry: if is_chart { &widened } else { &geometry }, row, premise, ending, revision }
     }));
 
     let group = |rows: &[Cx<'_>]| match rows {

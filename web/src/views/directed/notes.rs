@@ -1,6 +1,9 @@
 //! What the callouts of a row are about, and the room that the row leaves for them.
 
-use lab_lessons::directed::picture::{Body, Hop, Note, Row, Shelf, TileKind, Tone};
+use lab_lessons::directed::{
+    LinkKind,
+    picture::{Body, Hop, Note, Row, Shelf, TileKind, Tone},
+};
 use lab_runtime::machine::Time;
 use yew::prelude::*;
 
@@ -46,12 +49,18 @@ impl Cx<'_> {
             (Body::Messages(_), _) => [vec![self.subject("end")], whole],
             (Body::Plot(_) | Body::Bands(_), _) if note.number.is_some() => [vec![self.instant(note.at)], whole],
             _ if let Some(columns) = self.columns(note) => [vec![self.subject(&format!("{columns:?}"))], whole],
-            (Body::Log(_) | Body::Lane(_), _) if !self.geometry.is_narrow && !self.fits_beside(note) => {
+            (Body::Log(_) | Body::Lane(_), _) if self.has_room_below_name() && !self.fits_beside(note) => {
                 [vec![self.subject("name")], whole]
             }
             _ => [items, whole],
         };
         Callout { note: note.clone(), subjects, is_bracket }
+    }
+
+    /// Whether a callout can stand below the row's name. Wires that pass rows run there.
+    fn has_room_below_name(&self) -> bool {
+        let count = |kind: LinkKind| self.props.surroundings.links.iter().filter(|link| link.kind == kind).count();
+        !self.geometry.is_narrow && count(LinkKind::Control) == 0 && count(LinkKind::Fetch) <= 1
     }
 
     /// Returns the first and last column that `note` points to, in a row that has columns.

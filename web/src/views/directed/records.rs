@@ -148,7 +148,7 @@ impl Cx<'_> {
         let have_moved = !premise.iter().map(|row| &row.id).eq(ending.iter().map(|row| &row.id));
         let others = premise.into_iter().chain(ending).filter(|_| have_moved);
         let rows = [self.row, self.premise, self.ending].into_iter().chain(others);
-        let lines = rows.flat_map(|row| self.flags(row)).map(|it| it.line + 1);
+        let lines = rows.flat_map(|row| self.flags(row)).map(|it| it.line + 1).max().unwrap_or(0);
         let flags = self.flags(self.row).into_iter().map(|Flag { pin, line, from, to, points_left }| {
             let inner = self.geometry.width - 2.0 * self.geometry.padding;
             let side = if points_left { format!("left:{from:.0}px") } else { format!("right:{:.0}px", inner - to) };
@@ -156,7 +156,7 @@ impl Cx<'_> {
                 classes!("dr-flag", pin_class(pin), (!points_left).then_some("is-reversed"), self.lit(pin.part));
             html! { <span {class} data-part={pin.part} style={format!("--line:{line};{side};{}", self.slide(pin))}>{ &pin.text }</span> }
         });
-        html! { <><>{ for poles }</><div class="dr-flags" style={format!("--lines:{}", lines.max().unwrap_or(0))}>{ for flags }</div></> }
+        html! { <><>{ for poles }</><div class={classes!("dr-flags", (lines > 0).then_some("has-room"))} style={format!("--lines:{lines}")}>{ for flags }</div></> }
     }
 
     /// Places the labels of a row's pins. One that would overlap another turns to the other side or takes another line.

@@ -206,7 +206,7 @@ impl<'a> Sheet<'a> {
     fn cuts(&self) -> impl Iterator<Item = Html> {
         self.places.rows.iter().filter_map(|row| {
             let unlaid = self.surroundings.links.iter().zip(&self.laid).filter(|(_, course)| course.is_none());
-            let own = unlaid.filter(|(link, _)| self.places.get(&link.to) == Some(*row));
+            let own = unlaid.filter(|(link, _)| self.places.get(&link.to).is_some_and(|it| it.top == row.top));
             let mut peers = Vec::from_iter(own.filter_map(|(link, _)| link.cut_from.as_deref()));
             peers.dedup();
 

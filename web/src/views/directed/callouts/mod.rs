@@ -15,7 +15,7 @@ use yew::prelude::*;
 
 use self::{
     measure::Ruler,
-    placement::{Obstacles, Placement, Site, TIP_PX, grown, overlaps},
+    placement::{Obstacles, Placement, Site, TIP_PX, grown, overlaps, way_below},
 };
 use super::tone_class;
 use crate::views::{
@@ -107,7 +107,7 @@ pub(super) fn Callouts(props: &CalloutsProps) -> Html {
     });
 
     let found = found.borrow();
-    let callout = |it: &Callout| draw(it, found.iter().find(|found| found.text == it.note.text), props.onseek.as_ref());
+    let callout = |it: &Callout| draw(it, &found, props.onseek.as_ref());
     html! { <div class="dr-callouts" ref={list}>{ for props.callouts.iter().map(callout) }</div> }
 }
 
@@ -151,16 +151,23 @@ struct Task<'a> {
     is_hopeless: bool,
 }
 
-/// Places the callouts in their order or, if fewer are then left over, in the reverse.
+/// Places the callouts in their order. If some are left over, it tries the reverse, and then lets each leave the way below
+/// the others' subjects open.
 fn place_all(ruler: &Ruler<'_>, obstacles: &Obstacles, tasks: &[Task<'_>]) -> Vec<Option<Placement>> {
-    let attempt = |order: &mut dyn Iterator<Item = usize>| {
+    let attempt = |is_reversed: bool, is_polite: bool| {
         let mut places: Vec<Option<Placement>> = vec![None; tasks.len()];
+        let order = (0..tasks.len()).map(|index| if is_reversed { tasks.len() - 1 - index } else { index });
         for index in order.filter(|index| !tasks[*index].is_hopeless) {
             let Task { callout, note, found, .. } = &tasks[index];
             // A callout on the premise is gone when the others come.
             let is_rival = |other: &Task<'_>| other.callout.note.number.is_some() == callout.note.number.is_some();
-            let rivals = tasks.iter().zip(&places).filter(|(other, _)| is_rival(other));
-            let taken = Vec::from_iter(rivals.filter_map(|(_, place)| *place).flat_map(Placement::boxes));
+            let mut taken = Vec::new();
+            for (at, rival) in tasks.iter().enumerate().filter(|(at, other)| *at != index && is_rival(other)) {
+                match places[at] {
+                    Some(place) => taken.extend(place.boxes()),
+                    None => taken.extend(rival.found.subject.filter(|_| is_polite).map(way_below)),
+                }
+            }
 
             let Some(site) = found.subject.map(|subject| Site::new(obstacles, subject, &taken)) else { continue };
             let kept = found.placement.filter(|it| site.allows(*it));
@@ -170,19 +177,27 @@ fn place_all(ruler: &Ruler<'_>, obstacles: &Obstacles, tasks: &[Task<'_>]) -> Ve
     };
     let placed = |places: &[Option<Placement>]| places.iter().flatten().count();
 
-    let forwards = attempt(&mut (0..tasks.len()));
-    if placed(&forwards) == tasks.len() || tasks.len() == 1 {
-        return forwards;
+    let mut best = attempt(false, false);
+    for (is_reversed, is_polite) in [(true, false), (false, true)] {
+        if placed(&best) < tasks.len() && tasks.len() > 1 {
+            let other = attempt(is_reversed, is_polite);
+            best = if placed(&other) > placed(&best) { other } else { best };
+        }
     }
-    let backwards = attempt(&mut (0..tasks.len()).rev());
-    if placed(&backwards) > placed(&forwards) { backwards } else { forwards }
+    best
 }
 
-fn draw(callout: &Callout, found: Option<&Found>, onseek: Option<&Callback<Time>>) -> Html {
+fn draw(callout: &Callout, all: &[Found], onseek: Option<&Callback<Time>>) -> Html {
     let Note { number, text, tone, at, is_due, item, .. } = callout.note.clone();
+    let found = all.iter().find(|found| found.text == text);
     let placement = found.and_then(|it| it.placement);
     let subject = found.and_then(|it| it.subject);
     let is_listed = found.is_some() && placement.is_none() && is_due;
+
+    // The numbers on one subject stand side by side.
+    let earlier = all.iter().take_while(|it| it.text != text);
+    let before = earlier.filter(|it| it.is_due && it.placement.is_none() && it.subject == subject).count();
+    let spot = subject.map(|it| format!("{};--before-it:{before}", it.style()));
 
     // Away from its subject, a callout names it.
     let name = found.and_then(|it| it.name.as_ref()).filter(|_| is_listed);
@@ -203,7 +218,7 @@ fn draw(callout: &Callout, found: Option<&Found>, onseek: Option<&Callback<Time>
     html! {
         <div class={classes!(class, (!is_shown).then_some("is-reserved"))}>
             if is_listed {
-                <div class="dr-spot" style={subject.map(Rect::style)} hidden={subject.is_none()} data-for={item} aria-hidden="true">
+                <div class="dr-spot" style={spot} hidden={subject.is_none()} data-for={item} aria-hidden="true">
                     if let Some(number) = number { <b>{ number }</b> }
                 </div>
             }

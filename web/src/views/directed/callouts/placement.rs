@@ -147,6 +147,11 @@ impl<'a> Site<'a> {
     }
 }
 
+/// Returns the space that a line from `subject` downwards needs, with the corner of its callout.
+pub(super) fn way_below(subject: Rect) -> Rect {
+    rect(subject.center().0 - CORNER_PX, subject.bottom(), 2.0 * CORNER_PX, LONGEST_LINE_PX / 2.0)
+}
+
 pub(super) fn union(a: Rect, b: Rect) -> Rect {
     span([(a.x.min(b.x), a.y.min(b.y)), (a.right().max(b.right()), a.bottom().max(b.bottom()))])
 }
