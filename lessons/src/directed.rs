@@ -21,6 +21,7 @@ mod surroundings;
 mod system;
 mod take;
 mod text;
+mod tiers;
 mod traffic;
 mod wiring;
 

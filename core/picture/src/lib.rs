@@ -20,5 +20,6 @@ pub mod rows;
 mod scene;
 mod subject;
 pub mod system;
+pub mod tiers;
 
 pub use self::{order::Order, scene::Scene, subject::Subject};

@@ -16,6 +16,7 @@ use crate::{
     nodes::Nodes,
     place::{Place, Spot},
     system::System,
+    tiers::Tiers,
 };
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -83,6 +84,7 @@ pub enum Body {
     /// A picture with a layout of its own, which the page draws from the cluster's view.
     Scene(Scene),
     System(Rc<System>),
+    Tiers(Rc<Tiers>),
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -386,6 +388,7 @@ impl Row {
             Body::Lines(lines) => lines.iter().map(|line| line.text.clone()).collect(),
             Body::Scene(_) => Vec::new(),
             Body::System(system) => system.marks(),
+            Body::Tiers(tiers) => tiers.marks(),
             Body::Shelf(shelf) => shelf.tiles.iter().map(ToString::to_string).collect(),
             Body::Plot(plot) => {
                 let values = || plot.points.iter().map(|(_, value)| *value);

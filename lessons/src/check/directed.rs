@@ -209,9 +209,13 @@ fn combinations(play: &Play) -> Vec<Vec<Value>> {
 
 /// Returns a problem for each callout on a part that a system does not have.
 fn stray_callouts(row: &Row) -> Vec<String> {
-    let Body::System(system) = &row.body else { return Vec::new() };
-    let names = Vec::from_iter(system.parties().into_iter().map(|(name, _)| name));
-    let stray = row.notes.iter().filter_map(|note| note.item.as_deref()).filter(|item| !names.contains(item));
+    let names = match &row.body {
+        Body::System(system) => Vec::from_iter(system.parties().into_iter().map(|(name, _)| name.to_owned())),
+        Body::Tiers(tiers) => tiers.subjects(),
+        _ => return Vec::new(),
+    };
+    let items = row.notes.iter().filter_map(|note| note.item.as_deref()).flat_map(str::split_whitespace);
+    let stray = items.filter(|item| names.iter().all(|name| name != item));
     stray.map(|item| format!("a callout is on {item}, which is not drawn; write one of {}", names.join(", "))).collect()
 }
 
@@ -254,6 +258,7 @@ fn parts(picture: &Picture) -> Vec<String> {
             }
             Body::Traffic(traffic) => parts.extend(traffic.stations.iter().map(|it| it.card.party.part.clone())),
             Body::System(system) => parts.extend(system.parts()),
+            Body::Tiers(tiers) => parts.extend(tiers.parts()),
             Body::Scene(scene) => parts.extend(crate::scene::parts(*scene).iter().map(|kind| (*kind).to_owned())),
             Body::Lines(_) | Body::Lane(_) | Body::Tally(_) | Body::Shelf(_) | Body::Plot(_) | Body::Bands(_) => {}
         }

@@ -6,6 +6,7 @@ mod lane;
 mod log;
 mod nodes;
 mod system;
+mod tiers;
 mod traffic;
 
 use lab_common::id::{NodeId, TopicPartition};
@@ -81,6 +82,7 @@ impl Context<'_> {
             (Source::Files(node), _) => self.files(*node),
             (Source::Scene(scene), _) => (Party::default(), Body::Scene(*scene)),
             (Source::System(chosen), _) => (Party::default(), self.system(chosen)),
+            (Source::Tiers(outline), _) => (Party::default(), self.tiers(outline)),
             (Source::Declared(at), _) => self.declared(*at),
             (_, None) => unreachable!("a row about records is planned with its columns"),
         };

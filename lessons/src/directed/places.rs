@@ -37,6 +37,7 @@ pub fn parties(row: &Row) -> Vec<(&Party, Place)> {
             parties.extend(row.body.cards().into_iter().map(|card| (&card.party, Spot::Item(card.name.clone()))))
         }
         Body::System(system) => parties.extend(system.actors.iter().map(|it| (&it.party, Spot::Item(it.name.clone())))),
+        Body::Tiers(tiers) => parties.extend(tiers.actors().map(|it| (&it.party, Spot::Item(it.name.clone())))),
         Body::Group(group) => {
             let members = group.queues.iter().map(|queue| &queue.reader).chain(&group.others);
             parties.extend(members.map(|member| (member, Spot::Item(member.part.clone()))));

@@ -20,6 +20,7 @@ use super::{
     picture::{Axis, Note, Picture, Tone},
     system::SystemHistory,
     text::with_event,
+    tiers::{self, Outline},
 };
 use crate::{Lesson, Progress, Scene, Variables, glossary};
 
@@ -100,6 +101,7 @@ pub(super) enum Source {
     Scene(Scene),
     /// The wired picture of the parts with these names, or of all.
     System(Vec<String>),
+    Tiers(Outline),
     /// The row with this index in the step's `rows`.
     Declared(usize),
 }
@@ -202,6 +204,12 @@ impl Plan {
     }
 
     fn add_rows(&mut self, text: &str, direction: &Direction, view: &ClusterView) -> Option<()> {
+        if let Some(PlannedRow { source: Source::Tiers(outline), .. }) = self.rows.last_mut()
+            && outline.adopt(text, direction)
+        {
+            return Some(());
+        }
+
         let (kind, name) = text.split_once(':').unwrap_or((text, ""));
         let headlines = view.headline();
         let partitions = || headlines.iter().map(|headline| &headline.partition);
@@ -249,6 +257,9 @@ impl Plan {
                 for node in controllers.filter(|node| name.is_empty() || node.id.to_string() == name) {
                     add(format!("controller:{}", node.id), Source::Metadata { controller: node.id, first }, None);
                 }
+            }
+            system::ROW if name.contains(tiers::SEPARATOR) => {
+                add(kind.into(), Source::Tiers(Outline::parse(name, view, &mut self.problems)), None);
             }
             // A lesson of an earlier release may have declared a row with this name.
             system::ROW if direction.rows.iter().all(|row| row.name != text) => {

@@ -14,6 +14,7 @@ mod scenes;
 mod schedule;
 mod stops;
 mod system;
+mod tiers;
 mod trace;
 mod waits;
 

@@ -178,7 +178,7 @@ fn assign_rows(actors: &mut [Actor], picture: &Picture, links: [&[Link]; 2]) {
 impl Plan {
     /// Returns the surroundings of `picture`, which this plan has drawn from `view`.
     pub fn surroundings(&self, lesson: &Lesson, picture: &Picture, view: &ClusterView) -> Surroundings {
-        if picture.rows.iter().any(|row| matches!(row.body, Body::Scene(_) | Body::Traffic(_))) {
+        if picture.rows.iter().any(|row| matches!(row.body, Body::Scene(_) | Body::Traffic(_) | Body::Tiers(_))) {
             return Surroundings::default();
         }
 

@@ -164,7 +164,7 @@ impl Context<'_> {
         Card { name: card.name.clone(), party, gauge, chips: Vec::new() }
     }
 
-    fn shelf(&self, keys: Option<&Expr>, values: &Expr, bad: Option<&Expr>) -> Shelf {
+    pub(super) fn shelf(&self, keys: Option<&Expr>, values: &Expr, bad: Option<&Expr>) -> Shelf {
         let [keys, values, bad] = [keys, Some(values), bad].map(|list| match list.map(|it| self.value(it)) {
             Some(Value::List(items)) => items,
             _ => Vec::new(),

@@ -53,6 +53,7 @@ impl<'a> Context<'a> {
             self.add_messages(entry, &mut cues);
             self.add_scene(entry, &mut cues);
             self.add_system(entry, &mut cues);
+            self.add_tiers(entry, &mut cues);
         }
         cues.retain(|cue| (self.take.starts_at()..=self.take.ends_at()).contains(&cue.at));
 

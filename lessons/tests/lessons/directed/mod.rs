@@ -105,9 +105,9 @@ fn mistakes_in_directed_steps_are_named() {
 #[test]
 fn a_knob_needs_a_place_that_suits_its_values() {
     for (name, from, to, expected) in [
-        ("keys", r#"on = "payment""#, r#"on = "lane:A""#, "is on lane:A, which is not drawn"),
-        ("keys", r#"on = "payment""#, r#"on = "lane:{typed}""#, "only a knob with `choices`"),
-        ("keys", r#"on = "payment""#, r#"on = "time""#, "a moment needs a range"),
+        ("keys", r#"on = "system" "#, r#"on = "lane:A""#, "is on lane:A, which is not drawn"),
+        ("keys", r#"on = "system" "#, r#"on = "lane:{typed}""#, "only a knob with `choices`"),
+        ("keys", r#"on = "system" "#, r#"on = "time""#, "a moment needs a range"),
         ("first-record", "range = [0, 5]", "range = [0, 6]", "can be 6, which is not a column"),
         ("first-record", r#""3", on = "log:orders-0""#, r#""3", on = "lane:B""#, "lane:B is not a log"),
         ("followers-pull", r#"["1", "2", "3"]"#, r#"["1", "2", "4"]"#, "is on broker:4, which is not drawn"),

@@ -13,6 +13,7 @@ mod parts;
 mod records;
 mod series;
 mod system;
+mod tiers;
 mod traffic;
 
 use std::rc::Rc;
@@ -178,6 +179,7 @@ impl Cx<'_> {
             Body::Lines(lines) => ("dr-lines dr-part", self.text_lines(lines)),
             Body::Scene(_) => ("dr-scene", self.props.scene.clone()),
             Body::System(system) => return self.system(system),
+            Body::Tiers(tiers) => return self.tiers(tiers),
         };
         let control = self.control();
         let index = self.props.picture.rows.iter().position(|it| it.id == row.id);

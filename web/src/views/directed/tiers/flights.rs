@@ -1,0 +1,135 @@
+//! The records and messages that travel in a system in tiers. A record flies from its slot to its next one.
+
+use lab_picture::{
+    activity::Content,
+    rows::{Tile, Tone},
+    tiers::{COORDINATOR, REGISTRY},
+};
+use yew::prelude::*;
+
+use super::{Drawing, Trip, curves::path, ease, mix};
+use crate::{
+    base::icon::Glyph,
+    views::{
+        directed::tone_class,
+        motion::Route,
+        widgets::geometry::{Point, Rect},
+    },
+};
+
+/// The least size of a record in the middle of its flight, at which its value is legible.
+const LEAST_PX: (f64, f64) = (40.0, 24.0);
+
+impl Drawing<'_> {
+    pub(super) fn flights(&self) -> Html {
+        let flight = |(at, trip): (usize, &Trip<'_>)| match &trip.transfer.content {
+            Content::Tile(tile) => self.record(at, tile),
+            Content::Message { text, tone } => self.message(trip, text, *tone),
+            _ => None,
+        };
+        html! { <>{ for self.trips.iter().enumerate().filter_map(flight) }</> }
+    }
+
+    /// Draws `tile` on the trip with the index `at`. It leaves at the size of one slot, and lands at that of the other.
+    fn record(&self, at: usize, tile: &Tile) -> Option<Html> {
+        let trip = &self.trips[at];
+        let from = self.origin(trip, tile);
+        let to = self.destination(at, tile)?;
+        let wire = self.wire(trip, tile)?;
+        // Without a wire of its own, it leaves a trail.
+        let trail = wire.is_empty().then(|| path(&[(from.center().0, from.bottom()), (to.center().0, to.y)]));
+        let route = Route([vec![from.center()], wire, vec![to.center()]].concat());
+
+        let share = ease(trip.share);
+        let lift = (4.0 * trip.share.min(1.0 - trip.share)).min(1.0);
+        let size = |from: f64, to: f64, least: f64| mix(mix(from, to, share), from.min(to).max(least), lift);
+        let place = Rect::around(route.at(share), (size(from.w, to.w, LEAST_PX.0), size(from.h, to.h, LEAST_PX.1)));
+
+        let (class, style, face) = self.face(tile, place);
+        Some(html! {
+            <>
+                if let Some(trail) = trail { <svg class="ts-wires"><path class="ts-trail" d={trail} /></svg> }
+                <div class={classes!(class, "ts-flight")} style={format!("{style};rotate:{:.1}deg", -5.0 * lift)}>{ face }</div>
+            </>
+        })
+    }
+
+    fn origin(&self, trip: &Trip<'_>, tile: &Tile) -> Rect {
+        let Self { tiers, layout, .. } = self;
+        if let Some(log) = tiers.log(trip.from) {
+            return layout.logs[log].slot(tile.offset - tiers.logs[log].first);
+        }
+        if trip.from == COORDINATOR {
+            return Rect::around(layout.service.center(), layout.pick((84.0, 36.0), (70.0, 24.0)));
+        }
+
+        // A serializer changes the value on the way.
+        let tray = &tiers.writer.tray;
+        let same = tray.iter().rposition(|it| it.key == tile.key && it.value == tile.value);
+        layout.writer.slot(same.or_else(|| tray.iter().rposition(|it| it.key == tile.key)).unwrap_or_default() as i64)
+    }
+
+    fn destination(&self, at: usize, tile: &Tile) -> Option<Rect> {
+        let Self { tiers, layout, trips, .. } = self;
+        if let Some(log) = tiers.log(trips[at].to) {
+            return Some(layout.logs[log].slot(tile.offset - tiers.logs[log].first));
+        }
+
+        // A record that is read again has its slot already.
+        let reader = tiers.reader(trips[at].to)?;
+        let tray = &tiers.readers[reader].tray;
+        let slot_of = |offset: i64| tray.iter().position(|it| tiers.logs.len() == 1 && it.offset == offset);
+        let ahead =
+            trips[..at].iter().filter(|it| it.to == trips[at].to && slot_of(it.transfer.offsets.start).is_none());
+        Some(layout.readers[reader].slot(slot_of(tile.offset).unwrap_or(tray.len() + ahead.count()) as i64))
+    }
+
+    /// Returns the way of a record between its two slots.
+    fn wire(&self, trip: &Trip<'_>, tile: &Tile) -> Option<Vec<Point>> {
+        let Self { tiers, layout, .. } = self;
+        let Some(log) = tiers.log(trip.to) else {
+            let reader = tiers.reader(trip.to)?;
+            return Some(match self.flags()[reader] {
+                _ if trip.from == tiers.writer.name => self.call_wire(reader),
+                Some(flag) => self.read_wire(reader, flag),
+                None => Vec::new(),
+            });
+        };
+        if trip.from == COORDINATOR {
+            return Some(self.marker_wire(log));
+        }
+
+        let lane = tiers.lanes.iter().position(|lane| lane.key == tile.key);
+        let entrance = lane.map(|lane| layout.partitioner.slot(lane as i64));
+        let entrance = entrance.map(|it| layout.pick((it.x + 50.0, it.center().1), it.center()));
+        Some(entrance.into_iter().chain(self.write_wire(log, lane)).collect())
+    }
+
+    /// Draws a request or a response with its text, or a plain confirmation as a tick.
+    fn message(&self, trip: &Trip<'_>, text: &str, tone: Tone) -> Option<Html> {
+        let Self { tiers, layout, .. } = self;
+        let registry_wire = |name: &str| {
+            let user = tiers.reader(name).map_or(&layout.writer, |reader| &layout.readers[reader]);
+            Route([self.registry_wire(user.frame), vec![layout.service.center()]].concat())
+        };
+        let route = match (trip.from, trip.to) {
+            (_, COORDINATOR) => Route(self.coordinator_wire()),
+            (user, REGISTRY) => registry_wire(user),
+            (REGISTRY, user) => registry_wire(user).reversed(),
+            (from, _) if let Some(log) = tiers.log(from) => Route(self.write_wire(log, None)).reversed(),
+            (from, _) => Route(self.call_wire(tiers.reader(from)?)).reversed(),
+        };
+
+        let (x, y) = route.at(ease(trip.share));
+        Some(match tone {
+            Tone::Good => {
+                let style = Rect::around((x, y), (22.0, 22.0)).unstacked_style();
+                html! { <span class="ts-reply ts-flight" {style}><Glyph name="check" /></span> }
+            }
+            _ => {
+                let style = format!("--x:{x:.0}px;--y:{y:.0}px;--width:{:.0}px", layout.width);
+                html! { <span class={classes!("mo-flight", "is-message", tone_class(tone))} {style}>{ text }</span> }
+            }
+        })
+    }
+}
