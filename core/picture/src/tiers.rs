@@ -78,8 +78,8 @@ pub struct Log {
     pub first: i64,
     pub slots: usize,
     pub tiles: Vec<Tile>,
-    /// The offset that follows the last acknowledged record.
-    pub acknowledged: i64,
+    /// The offset at which the writer's wire ends.
+    pub next: i64,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -40,7 +40,7 @@ impl Context<'_> {
             transaction: self.transaction(outline, &logs),
             logs,
             readers: outline.readers.iter().map(|name| self.tier_reader(outline, name)).collect(),
-            has_keys: glossary::word("message key").is_none_or(|word| word.is_known_in(self.lesson.number)),
+            has_keys: glossary::word("key").is_none_or(|word| word.is_known_in(self.lesson.number)),
             has_offsets: self.plan.has_offsets,
         };
         Body::Tiers(tiers.into())
@@ -74,11 +74,11 @@ impl Context<'_> {
         let mut party = Party { part: format!("partition:{name}"), name: title.clone(), ..Party::default() };
         self.describe(&mut party, &name, log.map_or(0, |log| log.log_end_offset as usize));
 
-        let mut acks = self.facts_named("ProduceAck").filter(|ack| is_about(ack, partition));
-        let acknowledged =
-            acks.next_back().and_then(|it| Some(it.field("offset").as_int()? + it.field("records").as_int()?));
-        let at_premise = leader_log(&self.plan.opening.view, partition).map_or(0, |log| log.log_end_offset);
-        Log { name, party, first, slots, tiles, acknowledged: acknowledged.unwrap_or(at_premise) }
+        // The leader's response leaves at the instant of the append, and the wire must wait for it.
+        let appends = self.facts_named("Appended").filter(|it| is_about(it, partition) && it.field("leader").is_true());
+        let newest = appends.filter(|it| it.at == self.view.at).find_map(|it| it.field("offset").as_int());
+        let next = newest.or(log.map(|log| log.log_end_offset)).unwrap_or_default();
+        Log { name, party, first, slots, tiles, next }
     }
 
     /// Returns a lane for each key that the lesson has used so far, and one for the step's records without a key.

@@ -111,7 +111,9 @@ impl Occasion<'_> {
         let frame = self.entry.received.as_ref().filter(|frame| frame.channel == Channel::Acknowledge)?;
         self.tiers.log(&frame.partition.as_ref()?.to_string())?;
         let transfer = Transfer { content: Content::message("Ack", Tone::Good), ..frame.clone() };
-        Some(self.arrival(transfer, &log.name, self.writer(frame.receiver)?))
+
+        // At its arrival, it would part the records that several readers receive together.
+        Some(Cue::at(frame.sent_at, flight(transfer, &log.name, self.writer(frame.receiver)?)))
     }
 
     /// Returns the direct call that a service has now handled.

@@ -41,7 +41,7 @@ impl Cx<'_> {
 
         let subjects = match (&self.row.body, &note.item) {
             (Body::Scene(_), Some(part)) => [vec![part.clone()], Vec::new()],
-            (Body::System(_), Some(item)) => {
+            (Body::System(_) | Body::Tiers(_), Some(item)) => {
                 let offsets = note.offset.iter().chain(&note.last_offset);
                 [offsets.map(|offset| self.subject(&format!("{item}/{offset}"))).collect(), items]
             }
@@ -139,7 +139,7 @@ impl Cx<'_> {
         let mut fitting = 0;
         let needs_line = |note: &Note| match &self.row.body {
             Body::Messages(_) => !self.has_message(note),
-            Body::Plot(_) | Body::Scene(_) | Body::System(_) => false,
+            Body::Plot(_) | Body::Scene(_) | Body::System(_) | Body::Tiers(_) => false,
             Body::Group(_) if note.item.is_some() => false,
             _ if self.fits_beside(note) => {
                 fitting += usize::from(note.number.is_some());

@@ -51,7 +51,7 @@ impl Cx<'_> {
             pointed: self.props.pointed.as_ref(),
         };
         let layout = &drawing.layout;
-        let control = self.props.controls.iter().find(|(id, _)| *id == self.row.id).map(|(_, it)| it.clone());
+        let control = self.control();
 
         let class = classes!(
             "ts-tiers",

@@ -17,7 +17,9 @@ impl Context<'_> {
         let declared = self.declared_tray(outline, &outline.writer);
         let tray = declared.or_else(|| self.sends(outline).pop()).unwrap_or_default();
         if let Some(service) = self.service(&outline.writer).filter(|_| !self.direction.is_on_request) {
-            let sent = tray.len().min(service.processed as usize);
+            let stored = outline.logs.iter().filter_map(|(partition, _)| leader_log(self.view, partition));
+            let stored = stored.map(|log| log.log_end_offset as u64).reduce(u64::saturating_add);
+            let sent = tray.len().min(service.processed.min(stored.unwrap_or(u64::MAX)) as usize);
             return (tray, sent);
         }
 

@@ -152,7 +152,7 @@ impl Layout {
             let frame = logs.within(kafka).row(at, tiers.logs.len(), gap);
             let high = (frame.h - 10.0).min(62.0);
             let (slots, gap) = match self.is_name_before {
-                true => (rect(NAME_PX + 10.0, (frame.h - high) / 2.0, frame.w - NAME_PX - 22.0, high), 10.0),
+                true => (rect(NAME_PX + 22.0, (frame.h - high) / 2.0, frame.w - NAME_PX - 34.0, high), 10.0),
                 false => (rect(10.0, 32.0, frame.w - 20.0, 54.0), 6.0),
             };
             self.logs.push(Holder::across(frame, slots, log.slots, gap));

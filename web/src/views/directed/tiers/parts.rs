@@ -134,7 +134,7 @@ impl Drawing<'_> {
             _ => Html::default(),
         };
         html! {
-            <div class="ts-kafka" style={layout.kafka.unstacked_style()} data-part={tiers.kafka.part.clone()}>
+            <div class="ts-kafka" style={layout.kafka.unstacked_style()} data-part={tiers.kafka.part.clone()} data-subject={subject("kafka")}>
                 <>{ title }</>
                 <>{ for logs }</>
                 if let Some(party) = &tiers.coordinator {

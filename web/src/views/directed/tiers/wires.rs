@@ -121,7 +121,7 @@ impl Drawing<'_> {
         match own.next().map(|trip| (trip, &trip.transfer.offsets)) {
             Some((trip, offsets)) if trip.to == log.name => x(offsets.start),
             Some((trip, offsets)) if !offsets.is_empty() => mix(x(offsets.start), x(offsets.end), trip.landing()),
-            _ => x(log.acknowledged),
+            _ => x(log.next),
         }
     }
 
