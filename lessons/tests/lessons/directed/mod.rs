@@ -105,9 +105,9 @@ fn mistakes_in_directed_steps_are_named() {
 #[test]
 fn a_knob_needs_a_place_that_suits_its_values() {
     for (name, from, to, expected) in [
-        ("keys", r#"on = "system" "#, r#"on = "lane:A""#, "is on lane:A, which is not drawn"),
-        ("keys", r#"on = "system" "#, r#"on = "lane:{typed}""#, "only a knob with `choices`"),
-        ("keys", r#"on = "system" "#, r#"on = "time""#, "a moment needs a range"),
+        ("keys", r#"on = "system""#, r#"on = "lane:A""#, "is on lane:A, which is not drawn"),
+        ("keys", r#"on = "system""#, r#"on = "lane:{typed}""#, "only a knob with `choices`"),
+        ("keys", r#"on = "system""#, r#"on = "time""#, "a moment needs a range"),
         ("first-record", "range = [0, 5]", "range = [0, 6]", "can be 6, which is not a column"),
         ("first-record", r#""3", on = "log:orders-0""#, r#""3", on = "lane:B""#, "lane:B is not a log"),
         ("followers-pull", r#"["1", "2", "3"]"#, r#"["1", "2", "4"]"#, "is on broker:4, which is not drawn"),
@@ -199,7 +199,11 @@ fn a_log_is_numbered_once_offsets_have_been_introduced() {
         let mut takes = Vec::new();
         directed::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("the steps run");
         let mut rows = takes.iter().flat_map(|take| take.plan.draw(&lesson, &take.ending.progress, true).rows);
-        rows.any(|row| matches!(row.body, Body::Log(log) if log.has_offsets))
+        rows.any(|row| match row.body {
+            Body::Log(log) => log.has_offsets,
+            Body::Tiers(tiers) => tiers.has_offsets,
+            _ => false,
+        })
     };
     assert_eq!(["what-is-kafka", "first-record"].map(is_numbered), [false, true]);
 }

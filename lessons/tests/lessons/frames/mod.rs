@@ -9,3 +9,4 @@ mod steps;
 mod stories;
 mod systems;
 mod text;
+mod tiers;

@@ -26,7 +26,7 @@ use lab_sim::sim::timeline;
 
 use super::{
     rules::{self, Commitments, Verdict, require},
-    systems, text,
+    systems, text, tiers,
 };
 
 /// Shorter than any flight.
@@ -117,6 +117,9 @@ fn check_places(flight: &Flight, picture: &Picture, view: &ClusterView) -> Verdi
         let row = picture.rows.iter().find(|row| row.id == *id).ok_or("its row is not drawn")?;
         if let Body::System(system) = &row.body {
             return systems::check_flight(system, flight);
+        }
+        if let Body::Tiers(drawn) = &row.body {
+            return tiers::check_flight(drawn, flight, view);
         }
 
         let party = places::parties(row).into_iter().find(|(_, it)| it == place).map_or(&row.party, |(party, _)| party);

@@ -51,7 +51,9 @@ impl Cx<'_> {
             pointed: self.props.pointed.as_ref(),
         };
         let layout = &drawing.layout;
-        let control = self.control();
+        // A phone has no room for a copy of the main button, but it needs a knob.
+        let is_button = |control: &Html| matches!(control, Html::VTag(tag) if tag.tag() == "button");
+        let control = self.control().filter(|control| !layout.is_compact || !is_button(control));
 
         let class = classes!(
             "ts-tiers",
