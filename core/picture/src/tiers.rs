@@ -65,8 +65,8 @@ pub enum Supply {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lane {
     pub key: Option<String>,
-    /// The key's hash and partition, once it has had a record.
-    pub choice: Option<(i32, usize)>,
+    /// The key's partition, once it has had a record. The hash comes with it if it is what chose that partition.
+    pub choice: Option<(Option<i32>, usize)>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -141,7 +141,10 @@ impl Tiers {
         marks.extend(self.lanes.iter().map(|lane| match (&lane.key, lane.choice) {
             (None, _) => "A record without a key may go to any partition".into(),
             (Some(key), None) => format!("The key {key} is not hashed yet"),
-            (Some(key), Some((hash, partition))) => format!("The key {key} has the hash {hash}: partition {partition}"),
+            (Some(key), Some((None, partition))) => format!("The key {key} went to partition {partition}"),
+            (Some(key), Some((Some(hash), partition))) => {
+                format!("The key {key} has the hash {hash}: partition {partition}")
+            }
         }));
         marks.extend(self.logs.iter().map(|log| self.list(&log.party, &log.tiles)));
         marks.extend(self.transaction.iter().map(|it| it.text.to_owned()));

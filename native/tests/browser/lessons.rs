@@ -1,5 +1,5 @@
 //! Browser tests of lesson features that a walkthrough does not cover: incidents, links to steps, Java code, the
-//! schema editor, a second tab, and a group on a live cluster.
+//! schema editor, a second tab, and lessons on a live cluster.
 
 use crate::{
     learner::{GOALS, Learner, PLACE, set_speed},
@@ -155,6 +155,30 @@ async fn a_live_group_divides_its_partitions() {
     page.find("listitem", "Consumer E").await;
     assert!(page.text(".dr-member.is-idle").await.contains("Consumer E"), "the idle member is drawn");
     page.until("the first goal", GOALS, |goals| goals.as_str().is_some_and(|it| it.starts_with("true"))).await;
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+/// On a real cluster, the partitioner's lanes and the consumer's records come from what the brokers and clients report.
+#[tokio::test]
+async fn a_live_key_gets_its_partition_with_its_first_record() {
+    let Some(cluster) = Server::up() else { return };
+    let page = Page::open(&cluster.url("/#live&lesson=keys"), 1440, 900).await;
+    let learner = Learner::begin(&page, "keys", 1440).await;
+    let shows = async |selector: &str, expected: &str| {
+        let texts = format!("[...document.querySelectorAll('{selector}')].map(it => it.textContent).join()");
+        page.until(expected, &texts, |texts| texts == expected).await;
+    };
+
+    let with = lab_lessons::entry("keys").and_then(|it| it.step_index("with")).expect("a step");
+    learner.go_to(with).await;
+    shows(".ts-lane > em", "?").await;
+
+    learner.complete(with).await;
+    shows(".ts-lane > em", "1").await;
+    shows(".is-writer > .is-context > b", "created,paid,cancelled").await;
+    shows(".is-reader > .dr-tile > b", "created,paid,cancelled").await;
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;

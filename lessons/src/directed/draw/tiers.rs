@@ -97,7 +97,8 @@ impl Context<'_> {
         let choice = |key: &String| {
             let record = self.facts_named("Produced").rfind(|fact| has(fact, "key", key))?;
             let partition = outline.logs.iter().position(|(partition, _)| is_about(record, partition))?;
-            Some((murmur2(key.as_bytes()) & i32::MAX, partition))
+            let hash = murmur2(key.as_bytes()) & i32::MAX;
+            Some(((hash as usize % outline.logs.len() == partition).then_some(hash), partition))
         };
         keys.into_iter().map(|key| Lane { choice: key.as_ref().and_then(choice), key }).collect()
     }

@@ -134,7 +134,7 @@ fn a_key_has_no_partition_before_its_first_record() {
     let partitions = |tiers: Rc<Tiers>| Vec::from_iter(tiers.lanes.iter().map(|it| it.choice.map(|(_, at)| at)));
     let step = Step::of("keys", "with");
     assert_eq!(partitions(step.opening()), [None]);
-    assert_eq!(step.ending().lanes[0].choice, Some((1_401_504_040, 1)));
+    assert_eq!(step.ending().lanes[0].choice, Some((Some(1_401_504_040), 1)));
 
     let step = Step::of("keys", "others");
     assert_eq!(partitions(step.opening()), [Some(1), Some(0), Some(2), None]);

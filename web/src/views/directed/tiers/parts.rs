@@ -95,7 +95,7 @@ impl Drawing<'_> {
     }
 
     /// Returns the hash and the partition of `lane`, unless its first record has yet to reach it.
-    pub(super) fn choice(&self, lane: &Lane) -> Option<(i32, usize)> {
+    pub(super) fn choice(&self, lane: &Lane) -> Option<(Option<i32>, usize)> {
         let has_key = |tiles: &[Tile]| tiles.iter().any(|tile| tile.key == lane.key);
         let mut passed = self.trips.iter().filter(|trip| trip.share > HASHED).map(|trip| &trip.transfer.content);
         let has_passed = passed.any(|it| matches!(it, Content::Tile(tile) if tile.key == lane.key))
@@ -108,7 +108,8 @@ impl Drawing<'_> {
         let choice = self.choice(lane);
         let sum = match choice {
             _ if lane.key.is_none() => html! { "Any partition" },
-            Some((hash, _)) => html! { <code>{ format!("{hash} % {} =", self.tiers.logs.len()) }</code> },
+            Some((None, _)) => html! { "Chosen otherwise" },
+            Some((Some(hash), _)) => html! { <code>{ format!("{hash} % {} =", self.tiers.logs.len()) }</code> },
             None => html! { "Not hashed yet" },
         };
 
