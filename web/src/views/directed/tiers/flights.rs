@@ -2,7 +2,7 @@
 
 use lab_picture::{
     activity::Content,
-    rows::{Tile, Tone},
+    rows::{Tile, TileKind, Tone},
     tiers::{COORDINATOR, REGISTRY},
 };
 use yew::prelude::*;
@@ -45,7 +45,9 @@ impl Drawing<'_> {
         let size = |from: f64, to: f64, least: f64| mix(mix(from, to, share), from.min(to).max(least), lift);
         let place = Rect::around(route.at(share), (size(from.w, to.w, LEAST_PX.0), size(from.h, to.h, LEAST_PX.1)));
 
-        let (class, style, face) = self.face(tile, place);
+        // Only in a log is a record undecided.
+        let kind = if tile.kind == TileKind::Open { TileKind::Record } else { tile.kind };
+        let (class, style, face) = self.face(&Tile { kind, ..tile.clone() }, place);
         Some(html! {
             <>
                 if let Some(trail) = trail { <svg class="ts-wires"><path class="ts-trail" d={trail} /></svg> }

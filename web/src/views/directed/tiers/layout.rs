@@ -168,7 +168,7 @@ impl Layout {
     fn compact_fan(&mut self, tiers: &Tiers) {
         let width = self.width;
         let lanes = tiers.lanes.len();
-        let tray_px = (width - 121.0).min(249.0);
+        let tray_px = (width - if lanes > 0 { 121.0 } else { 133.0 }).min(249.0);
         let tray = rect(width - 5.0 - tray_px, 6.0, tray_px, 24.0);
         let writer = rect(0.0, 3.0, width, if lanes > 0 { 90.0 } else { 36.0 });
         self.writer = Holder::across(writer, tray, tiers.writer.slots, 3.0);

@@ -172,7 +172,8 @@ impl Drawing<'_> {
         let head = match () {
             () if layout.is_name_before => who(&log.party, "log"),
             () if tiers.logs.len() > 1 => title("log", &log.party),
-            () => Html::default(),
+            // A listed callout takes the name of its part from here.
+            () => html! { <b hidden=true>{ &log.party.name }</b> },
         };
         let lit = self.lit(std::slice::from_ref(&log.party.part));
         html! {
