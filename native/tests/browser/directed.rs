@@ -163,11 +163,16 @@ async fn a_callout_stands_at_its_subject_or_names_it() {
         ("tiered-storage", "replace", "Skipped the first", "[data-part^=\"local-start:3\"]"),
     ];
     for (lesson, step, text, subject) in cases {
-        page.goto(&server.url(&format!("/#lesson={lesson}&step={step}"))).await;
+        page.goto(&server.url(&format!("/#lesson={lesson}"))).await;
         page.emulate_display(LAPTOP.0, LAPTOP.1, STILL).await;
         let learner = Learner::begin(&page, lesson, LAPTOP.0).await;
         let steps = lab_lessons::lesson(lesson).expect("a lesson").steps;
-        learner.complete(steps.iter().position(|it| it.name == step).expect("a step")).await;
+        let index = steps.iter().position(|it| it.name == step).expect("a step");
+        for earlier in 0..index {
+            learner.complete(earlier).await;
+            learner.next(earlier).await;
+        }
+        learner.complete(index).await;
         page.until(text, &gap(text, subject), |px| px.as_f64().is_some_and(|px| (0.0..20.0).contains(&px))).await;
     }
 
