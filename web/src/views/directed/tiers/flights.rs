@@ -112,7 +112,9 @@ impl Drawing<'_> {
         let Self { tiers, layout, .. } = self;
         let registry_wire = |name: &str| {
             let user = tiers.reader(name).map_or(&layout.writer, |reader| &layout.readers[reader]);
-            Route([self.registry_wire(user.frame), vec![layout.service.center()]].concat())
+            // In a compact picture, the wire alone is too short to follow.
+            let inside = layout.is_compact.then(|| layout.service.center());
+            Route(self.registry_wire(user.frame).into_iter().chain(inside).collect())
         };
         let route = match (trip.from, trip.to) {
             (_, COORDINATOR) => Route(self.coordinator_wire()),
