@@ -160,7 +160,10 @@ fn place_all(ruler: &Ruler<'_>, obstacles: &Obstacles, tasks: &[Task<'_>]) -> Ve
         for index in order.filter(|index| !tasks[*index].is_hopeless) {
             let Task { callout, note, found, .. } = &tasks[index];
             // A callout on the premise is gone when the others come.
-            let is_rival = |other: &Task<'_>| other.callout.note.number.is_some() == callout.note.number.is_some();
+            let is_rival = |other: &Task<'_>| {
+                let [a, b] = [&callout.note, &other.callout.note];
+                a.number.is_some() == b.number.is_some() || (a.is_due && b.is_due)
+            };
             let mut taken = Vec::new();
             for (at, rival) in tasks.iter().enumerate().filter(|(at, other)| *at != index && is_rival(other)) {
                 match places[at] {
