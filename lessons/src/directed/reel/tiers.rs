@@ -9,8 +9,8 @@ use lab_picture::{
     tiers::{COORDINATOR, REGISTRY, Supply, Tiers},
 };
 use lab_runtime::{
-    trace::{EventKind, FrameDetail, FrameFacts, RecordPreview},
-    view::{ClusterView, ExternalKind, TopologyView, TransactionPhase},
+    trace::{EventKind, FrameDetail, FrameFacts, PipelineEvent, RecordPreview},
+    view::{ClusterView, ExternalKind, SchemaView, TopologyView, TransactionPhase},
 };
 
 use super::{
@@ -168,8 +168,8 @@ impl Occasion<'_> {
     /// Returns the schema that a serializer registers, or the ID that a deserializer looks up.
     fn schema_request(&self, frame: &FrameFacts) -> Option<Content> {
         let text = match self.writer(frame.from) {
-            Some(_) => self.topology(frame.from)?.steps.iter().find_map(|it| it.strip_prefix("encode "))?.to_owned(),
-            None => format!("ID {}?", schema_id(frame)?),
+            Some(_) => self.written_fields(frame.from)?.to_owned(),
+            None => format!("ID {}?", self.read_schema(frame.from)?.id),
         };
         Some(Content::message(text, Tone::Leader))
     }
@@ -179,22 +179,40 @@ impl Occasion<'_> {
             return Some(Content::message("Incompatible", Tone::Bad));
         }
 
-        let id = schema_id(frame)?;
-        let mut schemas = self.view.externals.iter().flat_map(|it| &it.schemas);
         let text = match self.writer(frame.to) {
-            Some(_) => format!("ID {id}"),
-            None => schemas.find(|schema| schema.id == id)?.fields.clone(),
+            Some(_) => {
+                format!("ID {}", self.schemas().find(|it| Some(&*it.fields) == self.written_fields(frame.to))?.id)
+            }
+            None => self.read_schema(frame.to)?.fields.clone(),
         };
         Some(Content::message(text, Tone::Leader))
+    }
+
+    fn schemas(&self) -> impl Iterator<Item = &SchemaView> {
+        self.view.externals.iter().flat_map(|it| &it.schemas)
+    }
+
+    fn written_fields(&self, writer: NodeId) -> Option<&str> {
+        self.topology(writer)?.steps.iter().find_map(|step| step.strip_prefix("encode "))
+    }
+
+    /// Returns the schema of the record that `reader` is decoding, which is the next that it finishes or fails on.
+    fn read_schema(&self, reader: NodeId) -> Option<&SchemaView> {
+        let events = self.cx.entries.iter().map(|entry| entry.event);
+        let mut later = events.filter(|it| it.node == reader && it.at >= self.entry.event.at);
+        let offset = later.find_map(|it| match it.kind {
+            EventKind::RecordProcessed { offset, .. } | EventKind::Pipeline(PipelineEvent::Failed { offset, .. }) => {
+                Some(offset)
+            }
+            _ => None,
+        })?;
+
+        let tile = self.tiers.logs.first()?.tiles.iter().find(|tile| tile.offset == offset)?;
+        self.schemas().find(|schema| tile.value == format!("ID {}", schema.id))
     }
 }
 
 fn flight(transfer: Transfer, from: &str, to: &str) -> Flight {
     let [from, to] = [from, to].map(|name| Place::Row(ROW.into(), Spot::Item(name.into())));
     Flight::new(transfer, from, to)
-}
-
-/// Returns the schema ID that a frame to or from the registry carries. Only its label has it.
-fn schema_id(frame: &FrameFacts) -> Option<u32> {
-    frame.label.split(' ').find_map(|word| word.parse().ok())
 }

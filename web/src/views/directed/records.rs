@@ -50,7 +50,8 @@ impl Cx<'_> {
         let slots = (log.end_offset.max(first)..axis.end.max(first + 1))
             .filter(|offset| log.tiles.iter().all(|tile| tile.offset != *offset))
             .map(|offset| html! { <i class="dr-slot" style={cell(offset - first, 1)} /> });
-        let has_stamps = [self.premise, self.ending].iter().any(|row| matches!(&row.body, Body::Log(log) if !log.stamps.is_empty()));
+        let has_stamps =
+            [self.premise, self.ending].iter().any(|row| matches!(&row.body, Body::Log(log) if !log.stamps.is_empty()));
         let before = first.min(log.end_offset) - log.start_offset;
         let after = log.end_offset - axis.end.max(log.start_offset);
         html! {
