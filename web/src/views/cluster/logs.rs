@@ -205,8 +205,8 @@ impl Cx<'_> {
             // The record that blocks `read_committed` consumers stays in view, if the lines may scroll.
             let blocked = replica.filter(|log| (0..log.high_watermark).contains(&log.last_stable_offset));
             let blocked = blocked.filter(|_| !self.shown.contains(&Section::Extent));
-            let wanted = blocked.map_or(i64::MAX, |log| log.last_stable_offset).min(newest.end - most);
-            let first = oldest.offset.max(wanted) / columns * columns;
+            let needed = blocked.map_or(i64::MAX, |log| log.last_stable_offset).min(newest.end - most);
+            let first = oldest.offset.max(needed) / columns * columns;
             let firsts = (first..newest.end).step_by(self.columns());
             axes = firsts.map(|first| Axis { first, subject: first, end: first + columns }).collect();
         }
