@@ -222,17 +222,16 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
         let lab = lab.clone();
         html! { <button class="ui-quiet" aria-label={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /><span>{ label }</span></button> }
     };
+    let is_watching = course.active.as_ref().is_some_and(ActiveQuestion::is_watching);
     let has_task = course.is_incident && !props.is_summary;
+    // The verdict refers to this button by its name.
+    let has_outcome = !is_watching && course.active.as_ref().is_some_and(ActiveQuestion::has_outcome);
     let help = match () {
         () if has_task => {
             quiet("todo", if course.scene.offers.is_empty() { "Goals" } else { "Actions" }, Box::new(|_| show_task()))
         }
-        () if course.active.as_ref().is_some_and(ActiveQuestion::is_watching) => {
-            quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration))
-        }
-        () if course.active.as_ref().is_some_and(ActiveQuestion::has_outcome) => {
-            quiet("replay", "Show me", Box::new(Lab::show_me))
-        }
+        () if is_watching => quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration)),
+        () if has_outcome => quiet("replay", "Show me", Box::new(Lab::show_me)),
         () if props.is_summary && course.passed => quiet("replay", "Restart", Box::new(restart)),
         () if is_hinted => quiet("bolt", "Do it for me", Box::new(Lab::solve_step)),
         () if hint.is_some() => quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(step)))),
@@ -257,7 +256,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
             }
             <button class="ui-button is-primary" ref={button} {onclick} aria-disabled={is_disabled.then_some("true")} data-asks={primary.asks(course).then_some("")}>{ primary.content(is_question_in_view) }</button>
             <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.go_to_step(step - 1))) } }</span>
-            <span class="ls-help">{ help }</span>
+            <span class={classes!("ls-help", has_outcome.then_some("is-named"))}>{ help }</span>
         </div>
     }
 }

@@ -103,8 +103,10 @@ impl Cx<'_> {
             let length = period.is_gap.then(|| duration(period.to_ms - period.from_ms));
             let timed = length.as_ref().map(|it| format!("{} {it}", period.text));
             // "Broker 3" can be shortened to its number.
-            let number = period.text.rsplit(' ').next().filter(|it| it.parse::<u32>().is_ok()).map(str::to_owned);
-            let texts = [timed, Some(period.text.clone()), length, number];
+            let number = |it: &Period| it.text.rsplit(' ').next()?.parse::<u32>().ok();
+            // Among such numbers, a bare length would read as one of them.
+            let length = length.filter(|_| band.periods.iter().all(|it| number(it).is_none()));
+            let texts = [timed, Some(period.text.clone()), length, number(period).map(|it| it.to_string())];
             let text = texts.into_iter().flatten().find(|text| text_width(text, 14.0) + 6.0 <= width);
             let class = classes!(shade_class(period.shade()), period.is_gap.then_some("is-gap"));
             if started.is_none() {

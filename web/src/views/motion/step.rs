@@ -245,6 +245,13 @@ impl<'a> Sheet<'a> {
         }
 
         let start = door(&flight.from, from, points.first().copied().unwrap_or((to.x(), to.y())));
+        // On a phone, a message arrives at its receiver's line, which is also the wire to its log.
+        if let [(_, top), (_, bottom), ..] = &mut points[..]
+            && matches!(flight.from, Place::Row(_, Spot::Inbox))
+            && (*top..*bottom).contains(&start.1)
+        {
+            *top = start.1;
+        }
         let end = door(&flight.to, to, points.last().copied().unwrap_or(start));
         // From the party that holds a log, a record first descends at the log's new end, so that it passes over no other.
         let is_from_above = matches!(flight.to, Place::Row(_, Spot::Column(_)))

@@ -93,7 +93,8 @@ fn fold_if_cramped(opening: &Element) {
     pane.set_scroll_top(0);
 }
 
-/// Where the page scrolls, brings the picture into view when the step starts, and the result when it has ended.
+/// Where the page scrolls, brings the picture into view when the step starts, and the result when it has ended. Only
+/// the beginning of the explanation comes into view, so that most of the picture stays.
 #[hook]
 fn use_scroll_to_picture(is_playing: bool, has_result: bool, tries: Option<usize>) {
     let before = use_mut_ref(|| (has_result, tries));
@@ -104,7 +105,7 @@ fn use_scroll_to_picture(is_playing: bool, has_result: bool, tries: Option<usize
         let targets: &[&str] = match () {
             () if is_playing => &[".ls-stage", ".dr-stage"],
             () if tries != earlier_tries || has_result && !had_result && !is_setting => {
-                &[".dr-after", ".dr-status", ".dr-note:is(.is-good, .is-bad)"]
+                &[".dr-after > h2", ".dr-status", ".dr-note:is(.is-good, .is-bad)"]
             }
             () => &[],
         };
