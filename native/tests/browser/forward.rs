@@ -2,7 +2,7 @@
 
 use crate::{
     learner::{Learner, PRIMARY, set_speed},
-    page::Page,
+    page::{CLOCK, Page},
     server::Server,
 };
 
@@ -25,6 +25,34 @@ async fn answer(page: &Page) {
     for key in ["ArrowDown", " ", "Enter"] {
         page.press(key).await;
     }
+}
+
+#[tokio::test]
+async fn the_focus_is_where_the_next_key_is_needed() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=followers-pull&step=outlast"), 1366, 650).await;
+    let until_focus = async |name: &str| {
+        page.until(name, "document.activeElement.innerText.trim()", |it| it == name).await;
+    };
+    page.eval(CLOCK).await;
+
+    page.find("button", "Run try 1").await.focus().await;
+    page.press("Enter").await;
+    until_focus("Kill broker 1").await;
+
+    // A closing question has another bar of buttons.
+    page.find("button", "Skip this step").await.focus().await;
+    page.press("Enter").await;
+    until_focus("Lock in").await;
+
+    page.goto(&server.url("/#lesson=kill-the-leader")).await;
+    page.until("a prediction", "!!document.querySelector('.dr-options')", |it| it == true).await;
+    page.find("button", "Lock in").await.focus().await;
+    for key in ["ArrowDown", "Enter"] {
+        page.press(key).await;
+    }
+    assert_eq!(page.eval(CHOSEN).await, 1);
+    page.close().await;
 }
 
 #[tokio::test]

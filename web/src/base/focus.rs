@@ -59,6 +59,11 @@ pub(crate) fn is_unclaimed() -> bool {
     active().is_none_or(|active| SUBSTITUTE.with_borrow(|substitute| substitute.as_ref() == Some(&active)))
 }
 
+/// Whether the focused element has just disappeared from this page.
+pub(crate) fn was_removed() -> bool {
+    active().is_none() && FOCUSED.with_borrow(Option::is_some)
+}
+
 /// Whether the focus disappeared with the previous page. After a load, it stays before the skip links.
 pub(crate) fn was_left_behind() -> bool {
     WAS_LEFT_BEHIND.take() && is_unclaimed()

@@ -272,14 +272,19 @@ pub(super) fn offers(lab: &Lab, course: &CourseView) -> Html {
     html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
 }
 
+/// Whether the main button may take the focus. A bar that `is_new` takes it only from the bar that it replaces.
+pub(super) fn is_focus_lost(is_new: bool) -> bool {
+    if is_new { crate::base::focus::was_removed() } else { crate::base::focus::is_unclaimed() }
+}
+
 /// A hook that focuses `button` if no element has the keyboard focus, for example because the focused element
 /// disappeared. It checks whenever the lesson step or its phase (`place`) changes.
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase, Option<Verdict>, Option<bool>)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));
     use_effect_with(place, move |_| {
-        let is_lost = crate::base::focus::is_unclaimed();
-        if let Some(button) = button.cast::<HtmlElement>().filter(|_| !is_first.replace(false) && is_lost) {
+        let is_lost = is_focus_lost(is_first.replace(false));
+        if let Some(button) = button.cast::<HtmlElement>().filter(|_| is_lost) {
             let _ = button.focus();
         }
     });

@@ -2,7 +2,7 @@
 
 use gloo::{
     events::{EventListener, EventListenerOptions},
-    utils::window,
+    utils::{document_element, window},
 };
 use wasm_bindgen::{JsCast, closure::Closure};
 use web_sys::{Element, ResizeObserver};
@@ -55,6 +55,18 @@ pub(super) fn use_is_in_view() -> bool {
         }
     });
     *is_shown
+}
+
+/// A hook that gives up a phone's header for more of the question, once in each `step`. The step's heading stays in view.
+#[hook]
+pub(super) fn use_scroll_past_header(step: usize, is_in_view: bool) {
+    let scrolled = use_mut_ref(|| None);
+    use_effect_with(is_in_view, move |is_in_view| {
+        if !is_in_view && document_element().scroll_top() == 0 && scrolled.replace(Some(step)) != Some(step) {
+            reveal(QUESTION);
+            reveal(".dr-opening > h2");
+        }
+    });
 }
 
 fn is_in_view() -> bool {

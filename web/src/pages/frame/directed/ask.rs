@@ -10,7 +10,7 @@ use yew::prelude::*;
 
 use super::{
     super::{
-        action::{MAIN_BUTTON, exists, focus, is_repeated_click, reveal},
+        action::{MAIN_BUTTON, exists, focus, is_focus_lost, is_repeated_click, reveal},
         question,
     },
     result_values,
@@ -30,6 +30,8 @@ use crate::{
 
 /// The number of missed tries after which a hint is offered.
 const MISSES: usize = 2;
+/// The buttons with which the learner chooses a moment while a try runs.
+const TIMED: &str = ".dr-press:not(.is-reserved, [aria-pressed])";
 const INVALID_KNOB: &str = ".dr-knob [aria-invalid]";
 /// The controls of a free step. A stepper's field would open a phone's keyboard, so its buttons stand for it.
 const SETTING: &str = ".dr-knob :is(:checked, [type=range], [type=text], button:not([aria-disabled])), \
@@ -123,6 +125,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     let hinted = use_state_eq(|| None::<(usize, usize)>);
     let is_question_in_view = question::use_is_in_view();
     use_focus(step, view);
+    question::use_scroll_past_header(step, is_question_in_view);
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let Some(direction) = lesson.steps.get(step).and_then(directed::of) else { return Html::default() };
     let captions = Captions::of(&lesson, step);
@@ -211,10 +214,13 @@ fn use_focus(step: usize, view: &DirectedView) {
     use_effect_with(
         (step, view.phase, view.prediction.is_some() && !view.is_predicting(), view.control.is_some()),
         move |(_, phase, is_locked, has_control)| {
-            let is_lost = crate::base::focus::is_unclaimed() || exists(".dr-press:focus");
-            match is_first.replace(false) {
-                false if *phase == StepPhase::Ready && *is_locked && *has_control => focus(".dr-press"),
-                false if is_lost => focus(MAIN_BUTTON),
+            let is_new = is_first.replace(false);
+            let is_lost = is_focus_lost(is_new) || exists(".dr-press:focus");
+            match phase {
+                StepPhase::Ready if !is_new && *is_locked && *has_control => focus(".dr-press"),
+                // There is no time to look for the buttons with Tab.
+                StepPhase::Started if exists(&format!("{MAIN_BUTTON}:focus-visible")) && exists(TIMED) => focus(TIMED),
+                _ if is_lost => focus(MAIN_BUTTON),
                 _ => {}
             }
         },

@@ -11,7 +11,7 @@ use crate::views::{
 
 /// What is not drawn, passes by, or stays empty.
 const IGNORED: &str = ".hide, .dr-callouts, .dr-subject, .mo-flight, .mo-trail, .mo-pulse, .mo-bridge, \
-    .ts-flight, .ts-trail, .dr-press.is-reserved, :is(.dr-slot, .sy-slot):not(.is-awaited)";
+    .ts-flight, .dr-press.is-reserved, :is(.dr-slot, .sy-slot):not(.is-awaited)";
 /// What takes its whole box, even without a background.
 const SOLID: &str = ".dr-part, .ui-glyph, .is-awaited, .dr-actors, .dr-pole, .dr-jump i, .dr-wire, input";
 /// The parts whose first bold text is their name.

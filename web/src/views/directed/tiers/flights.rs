@@ -36,8 +36,9 @@ impl Drawing<'_> {
         let from = self.origin(trip, tile);
         let to = self.destination(at, tile)?;
         let wire = self.wire(trip, tile)?;
-        // Without a wire of its own, it leaves a trail.
-        let trail = wire.is_empty().then(|| path(&[(from.center().0, from.bottom()), (to.center().0, to.y)]));
+        // Dots mark the wire that it takes, or the straight way if it has none.
+        let straight = [(from.center().0, from.bottom()), (to.center().0, to.y)];
+        let trail = path(if wire.is_empty() { &straight } else { &wire });
         let route = Route([vec![from.center()], wire, vec![to.center()]].concat());
 
         let share = ease(trip.share);
@@ -50,7 +51,7 @@ impl Drawing<'_> {
         let (class, style, face) = self.face(&Tile { kind, ..tile.clone() }, place);
         Some(html! {
             <>
-                if let Some(trail) = trail { <svg class="ts-wires"><path class="ts-trail" d={trail} /></svg> }
+                <svg class="ts-wires mo-trail"><path d={trail} stroke-dasharray="1 6" stroke-linecap="round" /></svg>
                 <div class={classes!(class, "ts-flight")} style={format!("{style};rotate:{:.1}deg", -5.0 * lift)}>{ face }</div>
             </>
         })

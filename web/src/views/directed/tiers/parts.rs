@@ -67,7 +67,7 @@ impl Drawing<'_> {
             self.lit(&actor.parts())
         );
         html! {
-            <div key={name.clone()} {class} style={holder.frame.unstacked_style()} data-part={party.part.clone()} data-subject={subject(name)}>
+            <div key={name.clone()} {class} style={holder.frame.unstacked_style()} data-part={party.part.clone()} data-place={subject(name)} data-subject={subject(name)}>
                 <div class={classes!("dr-who", tone_class(party.tone))}>
                     <Glyph name={if is_writer { "producer" } else { "consumer" }} />
                     <b>{ formatted(&party.name) }if let Some(role) = actor.role.filter(|_| !self.layout.is_compact) { <em>{ role }</em> }</b>
