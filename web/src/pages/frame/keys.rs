@@ -24,7 +24,7 @@ const USES_ARROWS: &str = "input, .ls-inspect";
 /// The elements that Enter presses or submits. Space is left to them too.
 const USES_ENTER: &str = "a[href], button, summary, [role=button], form :is(input, textarea), .ls-inspect";
 /// An option that has the focus without being selected, so that Enter has nothing to submit.
-const UNCHOSEN: &str = ".ls-pane form.question [type=radio]:not(:checked)";
+const UNCHOSEN: &str = ".ls-pane .choices [type=radio]:not(:checked)";
 
 /// Performs the lesson's meaning of the key. `target` is the focused element. Returns `false` if it has none there.
 pub(crate) fn handle(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, course: &CourseView) -> bool {
