@@ -146,7 +146,7 @@ export async function embeddedView(page, host) {
 
   release();
   await speedUp(page);
-  await page.shows('.em-stage', /P3 waited/);
+  await page.shows('.em-stage', /Acked after 3 copies/);
 }
 
 /** @type {Journey} */
