@@ -29,6 +29,7 @@ const LINTED: [&str; 10] = [
     "examples/python/conftest.py",
     "examples/python/test_faults.py",
     "native/tests/browser/incident.js",
+    "native/tests/browser/map.js",
     "native/tests/browser/wired.js",
 ];
 

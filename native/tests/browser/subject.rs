@@ -7,6 +7,7 @@ use crate::{map::open, page::Page, server::Server};
 /// Script that returns the partitions that have colour, and the number of data wires.
 const SUBJECT: &str = "[...new Set([...document.querySelectorAll('.mp-cell:not(.is-quiet)')].map(it => it.dataset.part.match(/:(.*)@/)[1])), \
     document.querySelectorAll('.mo-wire:not(.is-control)').length]";
+const MISLEADING: &str = concat!("(", include_str!("map.js"), ")()");
 const FOCUSED: &str = "document.activeElement.ariaLabel";
 
 /// Opens a paused scenario with the drawer closed.
@@ -57,7 +58,7 @@ async fn any_screen_shows_a_partition_from_its_producer_to_its_consumer() {
     let page = open_paused(&server, "shop").await;
     page.act("kill 1; wait 12s").await;
 
-    for (width, height) in [(390, 664), (720, 400), (1920, 1080)] {
+    for (width, height) in [(390, 664), (640, 360), (720, 400), (1366, 650), (1920, 1080)] {
         page.emulate_display(width, height, &[]).await;
         for part in
             ["[data-part='producer:P1']", ".mp-cell.is-leader", "[data-part='consumer:A']", ".mp-moves", ".ls-play"]
@@ -65,14 +66,31 @@ async fn any_screen_shows_a_partition_from_its_producer_to_its_consumer() {
             assert!(page.is_fully_visible(part).await, "{part} at {width} px");
         }
         assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{width} px");
-
-        let distance = "(([a, b]) => Math.hypot(a.right - b.right, a.top - b.top))(['.mp-badges > b', '.mp-cell.is-leader'] \
-            .map(it => document.querySelector(it).getBoundingClientRect()))";
-        assert!(
-            page.eval(distance).await.as_f64().is_some_and(|px| px < 24.0),
-            "the number is off its part at {width} px"
-        );
+        assert_eq!(page.eval(MISLEADING).await, json!([]), "{width} px");
+        assert!(page.is_fully_visible("[data-part='replica:orders-0@1'] .mp-gap").await, "the gap at {width} px");
     }
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_rebalance_shows_every_member_and_the_partitions_that_moved() {
+    let Some(server) = Server::serve() else { return };
+    let page = open_paused(&server, "consumer-groups").await;
+    let owners = "Object.fromEntries([...document.querySelectorAll('.cl-indexes > i')] \
+        .map(it => [it.title.split(':')[0], [it.closest('.cl-member').ariaLabel, it.matches('.is-moved')]]))";
+    page.act("wait 25s").await;
+    let before = page.eval(owners).await;
+    page.act("another-consumer A; wait 15s").await;
+
+    let after = page.eval(owners).await;
+    let after = after.as_object().expect("the partitions");
+    assert_eq!(after.len(), 8, "{after:?}");
+    assert!(after.values().any(|it| it[1] == true), "{after:?}");
+    for (partition, now) in after {
+        assert_eq!(now[1], now[0] != before[partition][0], "{partition} in {after:?}");
+    }
+    assert!(page.is_fully_visible("[data-part='consumer:D']").await);
+    assert_eq!(page.eval(MISLEADING).await, json!([]));
     page.close().await;
 }
 

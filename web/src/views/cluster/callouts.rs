@@ -86,20 +86,17 @@ pub(super) fn note(callout: &Callout, number: Option<usize>, choose: Option<&UiD
 #[derive(Properties, PartialEq)]
 pub(super) struct BadgesProps {
     pub narration: Rc<Narration>,
-    /// Whether only the latest sentence has its number on the picture.
-    pub is_single: bool,
     /// A number that changes whenever the parts may have moved.
     pub revision: u64,
 }
 
 /// Draws each callout's number on the corner of its part, which must be in the same parent.
 #[component]
-pub(super) fn Badges(BadgesProps { narration, is_single, revision }: &BadgesProps) -> Html {
+pub(super) fn Badges(BadgesProps { narration, revision }: &BadgesProps) -> Html {
     let origin = use_node_ref();
     let size = use_size(&origin);
     let corners = use_state_eq(Vec::<Option<(i32, i32)>>::new);
-    let first = if *is_single { narration.latest().len().saturating_sub(1) } else { 0 };
-    let callouts = &narration.latest()[first..];
+    let callouts = narration.latest();
     let parts: Vec<Option<Part>> = callouts.iter().map(|callout| callout.part.clone()).collect();
     use_effect_with((parts, *revision, size), {
         let origin = origin.clone();
@@ -112,7 +109,7 @@ pub(super) fn Badges(BadgesProps { narration, is_single, revision }: &BadgesProp
         let later = corners[index + 1..].iter().filter(|it| **it == Some((x, y))).count() as i32;
         let style = format!("left:{}px;top:{}px", x - 4 - later * BADGE_PX, y - 3);
         Some(
-            html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(first + index + 1).to_string()} /> },
+            html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(index + 1).to_string()} /> },
         )
     };
     html! { <div class="mp-badges" ref={origin} aria-hidden="true">{ for callouts.iter().enumerate().filter_map(badge) }</div> }

@@ -12,7 +12,10 @@ use lab_picture::{
 use lab_runtime::view::{Headline, InTransaction, NodeView, ProcessState, ReplicaView};
 use yew::prelude::*;
 
-use super::Cx;
+use super::{
+    Cx,
+    window::{End, Stretch, Window},
+};
 use crate::{
     base::{icon::Glyph, pace},
     state::model::key::KeyStyle,
@@ -108,14 +111,25 @@ impl Cx<'_> {
         }
     }
 
-    /// Draws a replica's newest records. One that arrives fills the slot at the right, and then the log scrolls.
+    fn window(&self, headline: &Headline) -> Window {
+        let partition = &headline.partition;
+        let end = |broker: NodeId| {
+            let offset = self.view.replica(broker, &partition.name)?.log_end_offset;
+            Some(End { offset, position: self.frame.position(&partition.name, &Mark::LogEnd(broker), offset) })
+        };
+        let logs: Vec<End> = partition.replicas.iter().filter_map(|id| end(*id)).collect();
+        Window::new(self.row_of(&partition.name).tiles as i64 - 1, end(NodeId(partition.leader)), &logs)
+    }
+
+    /// Draws a replica's newest records. One that reaches the leader fills the slot at the right, and then all logs scroll.
     fn newest(&self, headline: &Headline, broker: NodeId, replica: &ReplicaView, standing: Standing) -> Html {
         let end = replica.log_end_offset;
         let places = self.row_of(&replica.name).tiles as f64;
         let is_quiet = self.is_replica_quiet(headline, broker);
-        // Scrolling past several rows of records would only flicker.
-        let left =
-            self.frame.position(&replica.name, &Mark::LogEnd(broker), end).max(end as f64 - places) + 1.0 - places;
+        let Stretch { left, records, gap, is_gap_shortened, later } =
+            self.window(headline).stretch(replica.log_start_offset..end);
+        let place = |offset: i64| format!("--at:{:.2}", offset as f64 - left);
+
         let own = self.film.journey(self.view.at).filter(|(journey, _)| journey.partition == replica.name);
         let tile = |offset: i64| {
             let tile = replica::tile(self.view, self.history, headline, replica, offset)?;
@@ -138,9 +152,9 @@ impl Cx<'_> {
                 _ => short(offset),
             };
             Some(html! {
-                <li key={offset} {class} style={format!("--at:{:.2}", offset as f64 - left)} data-offset={text} data-record={offset.to_string()}>
+                <li key={offset} {class} style={place(offset)} data-offset={text} data-record={offset.to_string()}>
                     <span class="hide">{ format!("Offset {offset}: {tile}") }</span>
-                    { record.filter(|_| !is_quiet).map(|record| self.record_button(broker, replica, record, offset + 1 == end)) }
+                    { record.filter(|_| !is_quiet).map(|record| self.record_button(broker, replica, record, offset + 1 == records.end)) }
                 </li>
             })
         };
@@ -165,12 +179,23 @@ impl Cx<'_> {
             let style = format!("--at:{:.2}", at.clamp(0.0, places));
             html! { <i class={classes!("mp-pin", class, (at < -0.01).then_some("is-earlier"))} {style} title={format!("{name} {offset}")} /> }
         });
+
+        let lacking = |offset: i64| {
+            html! { <i class={classes!("mp-gap", (is_gap_shortened && offset == end).then_some("is-shortened"))} style={place(offset)} /> }
+        };
         let unread = self.unread(&replica.name, broker).filter(|_| standing == Standing::Leader);
+        let title = match unread {
+            Some(count) => Some(format!("{count} more arrived, and wait behind an unanswered request")),
+            None => (later > 0).then(|| format!("Its log ends at offset {end}")),
+        };
+        let more = unread.or((later > 0).then_some(later));
         html! {
-            <div class="mp-log" title={unread.map(|count| format!("{count} more arrived, and wait behind an unanswered request"))}>
-                <i class="mp-slot" data-unread={unread.map(|count| format!("+{count}"))} />
+            <div class="mp-log" {title}>
+                <i class="mp-slot" data-more={more.map(|count| format!("+{count}"))} />
+                <i class="mp-end" style={format!("--at:{:.2}", (end as f64 - left).clamp(0.0, places - 1.0))} />
+                <div>{ for gap.map(lacking) }</div>
                 <ul aria-label={format!("Records of {} on broker {broker}", replica.name)} data-roving="horizontal">
-                    { for ((left as i64).max(0)..end.min((left + places).ceil() as i64)).filter_map(tile) }
+                    { for records.clone().filter_map(tile) }
                 </ul>
                 <>{ for pins }</>
             </div>

@@ -15,7 +15,12 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::{Cx, Section, buttons::ProcessButtons, edit::SlowConsumer};
+use super::{
+    Cx, Section,
+    assignment::{MEMBER_LINES, offsets},
+    buttons::ProcessButtons,
+    edit::SlowConsumer,
+};
 use crate::{
     base::icon::Glyph,
     state::{
@@ -32,8 +37,6 @@ use crate::{
     },
 };
 
-/// The lines below a member's name. Of more partitions than fit, those with the most lag are listed.
-const MEMBER_LINES: usize = 3;
 /// The most partitions that are listed when a group is selected, unless the picture is unfolded.
 const MAX_QUEUES: usize = 12;
 /// More groups, or members of one group, are folded into a count.
@@ -62,7 +65,12 @@ impl Cx<'_> {
         };
         let tone = if group.step.is_empty() { Tone::Plain } else { Tone::Bad };
         let party = Party { part: format!("group:{}", group.id), name: format!("{noun} {}", group.id), state, tone };
-        let class = classes!("dr-part", "cl-group", self.emphasis(&party.part));
+        let class = classes!(
+            "dr-part",
+            "cl-group",
+            self.has_indexes(group).then_some("has-indexes"),
+            self.emphasis(&party.part)
+        );
         let lag = model::group::lag(progress(group)).or(group.lag.filter(|_| group.group_type == GroupType::Share));
 
         let mut members: Vec<&Member> = group.members.iter().collect();
@@ -78,12 +86,12 @@ impl Cx<'_> {
                     <b class="cl-lag" data-part="lag" data-word="lag">{ self.charted(Measure::Lag(Some(group.id.clone())), format!("the lag of {}", group.id), format!("lag {}", count(lag)).into()) }</b>
                     { self.add_button(group, is_first) }
                 </div>
-                <ul aria-label={format!("Members of {}", group.id)}>{ for members.iter().map(|member| self.member(member)) }</ul>
+                <ul aria-label={format!("Members of {}", group.id)}>{ for members.iter().map(|member| self.member(group, member)) }</ul>
                 <>{ for self.stopped(group).map(|consumer| self.former(consumer)) }</>
                 <div class="cl-rest">
                     { more }{ group.status.filter(|it| *it != LagStatus::Ok || !self.is_calm()).map(|it| status(it, "dr-chip", "is-bad")) }
                     if !group.unread.is_empty() && (!self.is_calm() || group.step.is_empty()) && !self.shown.contains(&Section::Queues) {
-                        <div class="cl-unread">if !is_plain { <b>{ "No consumer" }</b> }{ self.lines(&group.unread, MEMBER_LINES) }</div>
+                        <div class="cl-unread">if !is_plain { <b>{ "No consumer" }</b> }{ self.assignment(group, None, &group.unread, MEMBER_LINES) }</div>
                     }
                 </div>
             </section>
@@ -91,7 +99,7 @@ impl Cx<'_> {
         labelled(group, section)
     }
 
-    fn member(&self, member: &Member) -> Html {
+    fn member(&self, group: &Group, member: &Member) -> Html {
         let consumer = self.view.consumers().find(|it| Some(it.id) == member.consumer);
         let working = consumer.and_then(|it| it.working_on.as_ref()).filter(|_| member.processing_ms >= 1000);
         let state = match working {
@@ -121,37 +129,9 @@ impl Cx<'_> {
             <li key={member.name.clone()} {class} style={order(member.consumer)} aria-label={party.name.clone()} aria-description={member_description(member)}
                 data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)} data-part={party.part.clone()} data-place={Place::Node(member.node).to_string()}>
                 <div class="dr-head"><div class="cl-name">{ session }{ who(&party) }</div>{ own.map(|it| self.consumer_buttons(it)) }</div>
-                { self.lines(&member.shares, MEMBER_LINES - usize::from(!state.is_empty())) }
+                { self.assignment(group, Some(member.node), &member.shares, MEMBER_LINES - usize::from(!state.is_empty())) }
                 if !state.is_empty() { <small>{ state }</small> }
             </li>
-        }
-    }
-
-    /// Lists partitions with their committed offset and lag, in at `most` so many lines.
-    fn lines(&self, all: &[PartitionProgress], most: usize) -> Html {
-        let mut shown: Vec<&PartitionProgress> = all.iter().collect();
-        if all.len() > most && !self.props.ui.unfolded {
-            shown.order_by_key(|it| {
-                std::cmp::Reverse((self.is_subject(&it.partition), it.lag().filter(|lag| *lag >= FULL_PILE)))
-            });
-            shown.truncate(most - 1);
-        }
-        let more = all.len() - shown.len();
-
-        let line = |it: &PartitionProgress| {
-            html! {
-                <p class={classes!("cl-line", self.is_quiet(&it.partition).then_some("is-quiet"), (it.lag() >= Some(FULL_PILE)).then_some("is-bad"))} title={format!("{}: {}", it.partition, offsets(it))}>
-                    <b>{ it.partition.to_string() }</b>
-                    if it.committed >= 0 && !self.layout.is_compact { <span>{ format!("committed {},", it.committed) }</span> }
-                    <span>{ format!("lag {}", count(it.lag())) }</span>
-                </p>
-            }
-        };
-        html! {
-            <>
-                <>{ for shown.into_iter().map(line) }</>
-                if more > 0 { <p class="cl-line"><b>{ format!("+{more}") }</b><span>{ format!("lag {} in all", count(model::group::lag(all))) }</span></p> }
-            </>
         }
     }
 
@@ -267,14 +247,6 @@ impl Cx<'_> {
 
 fn progress(group: &Group) -> impl Iterator<Item = &PartitionProgress> {
     group.members.iter().flat_map(|member| &member.shares).chain(&group.unread)
-}
-
-/// Returns a text such as `committed 4, position 7`.
-fn offsets(it: &PartitionProgress) -> String {
-    let known = |word: &str, offset: i64| (offset >= 0).then(|| format!("{word} {offset}"));
-    let words = Some(it.words.clone()).filter(|words| !words.is_empty());
-    let offsets = [known("committed", it.committed), words.or_else(|| known("position", it.position))];
-    Vec::from_iter(offsets.into_iter().flatten()).join(", ")
 }
 
 /// Returns the style by which a consumer keeps its place when it leaves its group. Other members follow the lab's own.

@@ -27,6 +27,8 @@ const SUBJECT_ROW_PX: f64 = 76.0;
 const QUIET_ROW_PX: f64 = 30.0;
 const MAX_ROW_PX: f64 = 118.0;
 const TILE_PX: f64 = 31.0;
+/// The narrowest column of a compact map that has two records, so that a gap is visible.
+const TWO_RECORDS_PX: f64 = 90.0;
 const MAX_TILES: usize = 6;
 /// The number of partitions that have a row however low the window is, and however high.
 const ROWS: (usize, usize) = (6, 12);
@@ -156,7 +158,10 @@ impl Layout {
             && demand.partitions as f64 * (TALL_ROW_PX + NAME_PX) <= rows_px;
         let rows = if has_all { demand.partitions.max(1) } else { 1 };
         let least_px = if has_all { TALL_ROW_PX } else { SUBJECT_ROW_PX };
-        let row = Row::new((rows_px / rows as f64 - NAME_PX).clamp(least_px, MAX_ROW_PX), column_px, 2);
+        let mut row = Row::new((rows_px / rows as f64 - NAME_PX).clamp(least_px, MAX_ROW_PX), column_px, 2);
+        if column_px >= TWO_RECORDS_PX {
+            row.tiles = row.tiles.max(3);
+        }
 
         Some(Self {
             has_sides,

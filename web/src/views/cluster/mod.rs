@@ -6,6 +6,7 @@
 //! Beside a question, the map shows everything, and `callouts` lists it. The other modules are the parts and their controls.
 
 mod asides;
+mod assignment;
 mod buttons;
 mod callouts;
 mod caption;
@@ -32,6 +33,7 @@ mod sentence;
 mod subject;
 mod system;
 mod topics;
+mod window;
 mod wiring;
 
 use std::rc::Rc;
@@ -167,9 +169,8 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
                 <SceneView snapshot={snapshot.clone()} subject={model::subject::Subject::new(scene, partition.clone())} highlights={props.highlights.clone()}
                     pointed={props.pointed.clone()} verbs={props.controls.verbs.clone()} targets={props.controls.targets.clone()}
                     has_status={props.has_status} theme={props.ui.settings.theme} />
-                if is_guided || !narration.narratives.is_empty() {
-                    <Badges narration={narration.clone()} is_single={is_guided} revision={snapshot.history_version} />{ strip(false) }
-                }
+                if !is_guided && !narration.narratives.is_empty() { <Badges narration={narration.clone()} revision={snapshot.history_version} /> }
+                if is_guided || !narration.narratives.is_empty() { { strip(false) } }
             </>
         },
         None => html! {
@@ -294,7 +295,7 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
                     if !cx.shown.contains(&Section::System) {
                         <Layer frame={with_frames_in_flight(snapshot)} {routing} {revision} view={view.clone()} {choose} />
                     }
-                    <Badges narration={narration.clone()} is_single={*is_guided} {revision} />
+                    if !is_guided { <Badges narration={narration.clone()} {revision} /> }
                 }
             </div>
             <WholeMirror snapshot={snapshot.clone()} {drawn} has_groups={!cx.shown.contains(&Section::Consumers)} />

@@ -95,7 +95,7 @@ impl Moving<'_> {
             _ if self.flight.is_pulse && self.flight.is_within_row() => Html::default(),
             _ if self.flight.is_pulse => html! { <path class="mo-pulse" d={path} style={self.fading()} /> },
             _ => html! {
-                <g class="mo-trail">
+                <g class={classes!("mo-trail", (self.flight.transfer.channel == Channel::Read).then_some("is-read"))}>
                     <path class="mo-ahead" d={path.clone()} />
                     <path d={path} stroke-dasharray={format!("{:.0} 9999", self.share * self.route.length())} />
                 </g>

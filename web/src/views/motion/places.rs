@@ -15,6 +15,8 @@ pub(crate) struct Bounds {
     pub bottom: f64,
     /// In a log, the middle of the slot for its next record.
     pub slot: Point,
+    /// The x at which that record belongs. In a replica that is behind, this is left of the slot, where its wires stay.
+    pub end: f64,
 }
 
 impl Bounds {
@@ -27,7 +29,8 @@ impl Bounds {
             let rect = element.get_bounding_client_rect();
             let [left, right] = [rect.left(), rect.right()].map(|x| ((x - origin.left()) * scale).round());
             let [top, bottom] = [rect.top(), rect.bottom()].map(|y| ((y - origin.top()) * scale).round());
-            Self { left, top, right, bottom, slot: ((right - 22.0).max((left + right) / 2.0), (top + bottom) / 2.0) }
+            let end = (right - 22.0).max((left + right) / 2.0);
+            Self { left, top, right, bottom, slot: (end, (top + bottom) / 2.0), end }
         }
     }
 
@@ -45,6 +48,8 @@ pub(super) struct Places {
     named: Vec<(String, Bounds)>,
     /// The cards of the controllers, which a wire between two others must avoid.
     pub voters: Vec<Bounds>,
+    /// The cards of the groups' members, each of which has its own lane.
+    pub members: Vec<Bounds>,
     /// The rows of a step's picture, which a wire between two others passes.
     pub rows: Vec<Bounds>,
     /// Those of them that have a column for each record, and so a track for such a wire.
@@ -61,6 +66,7 @@ impl Places {
             if let Ok(Some(slot)) = element.query_selector(".dr-slot, .mp-slot") {
                 let slot = measure(&slot);
                 place.slot = (slot.x(), slot.y());
+                place.end = element.query_selector(".mp-end").ok().flatten().map_or(slot, |end| measure(&end)).x();
             }
             let names = element.get_attribute("data-place").filter(|_| place.right > place.left).unwrap_or_default();
             places.extend(names.split_whitespace().map(|name| (name.to_owned(), place)));
@@ -71,6 +77,7 @@ impl Places {
         Self {
             named: places,
             voters: all(".mp-voter"),
+            members: all(".cl-member"),
             rows: all(":scope > .dr-row, .dr-talk"),
             grids: all(":scope > .dr-grid"),
         }

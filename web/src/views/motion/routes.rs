@@ -1,4 +1,4 @@
-//! The courses of wires. Writes enter a log from above, and followers and consumers fetch below it.
+//! The courses of the map's wires. Writes enter a log from above. Below it, followers and consumers each have a lane.
 
 use std::fmt::Write;
 
@@ -13,7 +13,15 @@ const CLEARANCE: f64 = 7.0;
 const BUS: f64 = 8.0;
 /// Logs up to this height stand closer together.
 const LOW_LOG: f64 = 40.0;
+/// The distance between two wires that meet a log at its slot.
+const BESIDE: f64 = 10.0;
+/// A wire goes straight between the board and a log or card that is this near its lower edge.
+const NEAR: f64 = 48.0;
+/// The number of lanes between the board and the consumers beside it.
+const LANES: usize = 4;
 const CURVE_POINTS: u32 = 24;
+const CORNER_RADIUS: f64 = 8.0;
+const CORNER_POINTS: u32 = 6;
 
 #[derive(Clone, PartialEq)]
 pub(crate) struct Route(pub Vec<Point>);
@@ -28,8 +36,8 @@ impl Route {
             (Channel::Write, Place::Producer(id), _) => write(board, start, end()?, *id),
             (Channel::Acknowledge, ..) => return Self::of(places, Channel::Write, to, from).map(Self::reversed),
             (Channel::Replicate, ..) => replicate(start, places.get(to)?),
-            (Channel::Read, _, Place::Node(NodeId(..0))) => read(board, start, None),
-            (Channel::Read, ..) => read(board, start, Some(places.consumer(to)?)),
+            (Channel::Read, _, Place::Node(NodeId(..0))) => read(board, start, None, &[]),
+            (Channel::Read, ..) => read(board, start, Some(places.consumer(to)?), &places.members),
             (Channel::Quorum, ..) => between_voters(start, end()?, &places.voters),
             (Channel::ToController, ..) => heartbeat(start, end()?, board),
             (Channel::FromController, ..) => {
@@ -41,15 +49,39 @@ impl Route {
         Some(Self(points))
     }
 
-    /// Returns the way of `flight` on the map. A record goes on from its wire's end into its slot.
+    /// Returns the way of `flight` on the map. A record goes on from its wire to the end of its log.
     pub(super) fn of_flight(places: &Places, flight: &Flight) -> Option<Self> {
         let channel = flight.transfer.channel;
         let mut route = Self::of(places, channel, &flight.from, &flight.to)?;
         if matches!(channel, Channel::Write | Channel::Replicate) {
-            let slot = places.on_map(&flight.to)?.slot;
-            route.0.extend([(slot.0, route.at(1.0).1), slot]);
+            let log = places.on_map(&flight.to)?;
+            // To fill a gap, it leaves the wire's lane at the gap.
+            if let [.., turn, last] = &mut route.0[..]
+                && turn.0 == last.0
+                && log.slot.0 - log.end > BESIDE
+            {
+                (turn.0, last.0) = (log.end, log.end);
+            }
+            route.0.push((log.end, route.at(1.0).1));
+            route.0.push((log.end, log.slot.1));
         }
-        Some(route)
+        Some(route.rounded())
+    }
+
+    /// Returns the wire with a curve in place of each corner.
+    pub(super) fn rounded(&self) -> Self {
+        let mut corners = self.0.clone();
+        corners.dedup();
+
+        let mut points = vec![corners[0]];
+        for &[before, corner, after] in corners.array_windows() {
+            let [start, end] =
+                [before, after].map(|it| mix(corner, it, (CORNER_RADIUS / distance(corner, it)).min(0.5)));
+            let shares = (0..=CORNER_POINTS).map(|index| f64::from(index) / f64::from(CORNER_POINTS));
+            points.extend(shares.map(|t| mix(mix(start, corner, t), mix(corner, end, t), t)));
+        }
+        points.extend(corners.last());
+        Self(points)
     }
 
     pub fn reversed(mut self) -> Self {
@@ -83,7 +115,7 @@ impl Route {
     pub fn path(&self) -> String {
         let mut path = String::from("M");
         for (x, y) in &self.0 {
-            let _ = write!(path, "{} {} ", x.round() as i32, y.round() as i32);
+            let _ = write!(path, "{} {} ", (x * 10.0).round() / 10.0, (y * 10.0).round() / 10.0);
         }
         path
     }
@@ -126,12 +158,44 @@ fn stub(card: Bounds, x: f64, y: f64) -> [Point; 2] {
     [(x, edge), (x, edge + outwards)]
 }
 
+/// Returns the height of a lane below a log. The followers have the first, and the consumers the second.
+fn lane(log: Bounds, number: u8) -> f64 {
+    let pitch = if log.bottom - log.top > LOW_LOG { CLEARANCE + 1.0 } else { 4.0 };
+    log.bottom + CLEARANCE + pitch * f64::from(number - 1)
+}
+
+/// Whether `log` is in the last row of the board, with `card` below it, as on a phone.
+fn is_over(board: Bounds, log: Bounds, card: Bounds) -> bool {
+    card.top >= board.bottom && board.bottom - log.bottom < NEAR
+}
+
+/// Returns the way from the point `start` on a lane down to a `card` below the board, if one avoids the cards between.
+fn descend(board: Bounds, start: Point, card: Bounds) -> Option<Vec<Point>> {
+    if card.top - board.bottom < NEAR {
+        let x = start.0.min(card.right - 16.0).max(card.left + 16.0);
+        return Some(vec![start, (x, start.1), (x, card.top)]);
+    }
+
+    let (edge, x) = match () {
+        () if card.right < board.x() => (card.right, card.right + 5.0),
+        () if card.left > board.left + NEAR => (card.left, card.left - 5.0),
+        () => return None,
+    };
+    Some(vec![start, (x, start.1), (x, card.top + 16.0), (edge, card.top + 16.0)])
+}
+
 /// Producers alternate between two lanes, so that one wire can be pressed and cut beside the other.
 fn write(board: Bounds, producer: Bounds, log: Bounds, id: NodeId) -> Vec<Point> {
+    let below = (log.slot.0 - BESIDE, lane(log, 3));
+    if let Some(way) = descend(board, below, producer).filter(|_| is_over(board, log, producer)) {
+        return way.into_iter().rev().chain([(below.0, log.bottom)]).collect();
+    }
+
     let outer = if log.bottom - log.top > LOW_LOG { CLEARANCE + 2.0 } else { CLEARANCE };
-    let (x, y) = if id.0 % 2 == 0 { (log.slot.0 - 9.0, log.top - 3.0) } else { (log.slot.0, log.top - outer) };
-    let mut points: Vec<Point> = if producer.right <= board.left {
-        curve((producer.right, producer.y()), (board.left, y)).collect()
+    let (x, y) = if id.0 % 2 == 0 { (log.slot.0 - BESIDE, log.top - 3.0) } else { (log.slot.0, log.top - outer) };
+    let mut points = if producer.right <= board.left {
+        let between = (producer.right + board.left) / 2.0;
+        vec![(producer.right, producer.y()), (between, producer.y()), (between, y)]
     } else {
         let [edge, outside] = stub(producer, producer.left + 16.0, y);
         vec![edge, outside, (board.left - 5.0, outside.1), (board.left - 5.0, y)]
@@ -146,18 +210,25 @@ fn replicate(leader: Bounds, follower: Bounds) -> Vec<Point> {
         let [from, to] = [leader, follower].map(|log| log.bottom - 14.0);
         return vec![(leader.right, from), (x, from), (x, to), (follower.right, to)];
     }
-    let y = leader.bottom.max(follower.bottom) + CLEARANCE;
-    vec![(leader.slot.0, leader.bottom), (leader.slot.0, y), (follower.slot.0, y), (follower.slot.0, follower.bottom)]
+    let (x, y) = (leader.slot.0 + BESIDE, lane(leader, 1).max(lane(follower, 1)));
+    vec![(x, leader.bottom), (x, y), (follower.slot.0, y), (follower.slot.0, follower.bottom)]
 }
 
 /// Without a `consumer`, the wire hangs loose at the board's edge.
-fn read(board: Bounds, log: Bounds, consumer: Option<Bounds>) -> Vec<Point> {
-    let y = log.bottom + CLEARANCE;
+fn read(board: Bounds, log: Bounds, consumer: Option<Bounds>, members: &[Bounds]) -> Vec<Point> {
+    let y = lane(log, 2);
     let mut points = vec![(log.slot.0, log.bottom), (log.slot.0, y)];
     match consumer {
         None => points.push((board.right + 5.0, y)),
         Some(card) if card.left >= board.right => {
-            points.extend(curve((board.right, y), (card.left - 6.0, card.y())).chain([(card.left, card.y())]));
+            // Wires to different members must not merge, because they show the assignment.
+            let rank = members.iter().filter(|other| other.top < card.top).count() % LANES;
+            let width = card.left - board.right - CLEARANCE;
+            let x = (board.right + width * (LANES - rank) as f64 / (LANES + 1) as f64).round();
+            points.extend([(x, y), (x, card.y()), (card.left, card.y())]);
+        }
+        Some(card) if let Some(way) = descend(board, points[1], card).filter(|_| is_over(board, log, card)) => {
+            points.extend(way);
         }
         Some(card) => {
             let [edge, outside] = stub(card, card.right - 16.0, y);

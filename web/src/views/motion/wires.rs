@@ -142,13 +142,13 @@ impl Wire {
             WireState::Silent => Some("is-silent"),
         };
 
-        let path = AttrValue::from(route.path());
+        let path = AttrValue::from(route.rounded().path());
         let former = self.former.and_then(|to| self.between(places, self.from, to));
         let (x, y) = route.at(1.0);
         let press = onpress.as_ref().filter(|_| !is_loose).map(|onpress| self.target(path.clone(), onpress));
         html! {
             <g class={classes!("mo-wire", kind, state)} data-wire={format!("{}-{}", self.from, self.to)}>
-                if let Some(former) = former { <path class="mo-former" d={former.path()} /> }
+                if let Some(former) = former { <path class="mo-former" d={former.rounded().path()} /> }
                 <path class="mo-line" d={path} />
                 if is_loose { <circle cx={format!("{x:.0}")} cy={format!("{y:.0}")} r="4" /> }
                 else if self.partition.is_some() && self.state != WireState::Cut { <path class="mo-arrow" d={route.arrowhead().path()} /> }
@@ -160,6 +160,7 @@ impl Wire {
     /// Draws the mark of a cut. It belongs above all wires, so that pressing it never cuts another one.
     fn cross(&self, WiresProps { places, slides, onpress, .. }: &WiresProps) -> Option<Html> {
         let route = (self.state == WireState::Cut).then(|| self.route(places, slides))??;
+        let route = route.rounded();
         let (x, y) = route.at(self.cut_at(&route));
         let path = AttrValue::from(format!("M{x:.0} {y:.0}m-5-5l10 10m0-10l-10 10"));
         Some(
