@@ -89,7 +89,7 @@ async fn a_rebalance_shows_every_member_and_the_partitions_that_moved() {
     for (partition, now) in after {
         assert_eq!(now[1], now[0] != before[partition][0], "{partition} in {after:?}");
     }
-    assert!(page.is_fully_visible("[data-part='consumer:D']").await);
+    assert!(page.is_fully_visible(".cl-member:last-child").await);
     assert_eq!(page.eval(MISLEADING).await, json!([]));
     page.close().await;
 }

@@ -36,6 +36,8 @@ const ROWS: (usize, usize) = (6, 12);
 const FOLDED_ROWS: usize = 3;
 /// The width and height of a partition in that list.
 const LIST_PX: f64 = 26.0;
+/// The height of the cards below the grid.
+const CARDS_PX: f64 = 84.0;
 
 /// The space of a picture, and what has to fit into it.
 pub(super) struct Demand<'a> {
@@ -50,6 +52,8 @@ pub(super) struct Demand<'a> {
     /// The number of replicas of the open partition.
     pub replicas: usize,
     pub subject: Option<&'a Subject>,
+    /// Whether cards of applications or of the remote tier are below the grid.
+    pub has_cards: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -119,7 +123,8 @@ impl Layout {
         };
         let rows = if is_folded { fitting(list_px).clamp(FOLDED_ROWS, ROWS.1) } else { partitions };
 
-        let rows_px = height - others_px - list_px;
+        let cards_px = if demand.has_cards && demand.subject.is_some() { CARDS_PX } else { 0.0 };
+        let rows_px = height - others_px - list_px - cards_px;
         let even_px = (rows_px / rows.max(1) as f64).min(MAX_ROW_PX);
         let row_px = match demand.subject {
             Some(Subject::Partition(_)) if even_px < SUBJECT_ROW_PX => {

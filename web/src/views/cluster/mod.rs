@@ -232,6 +232,7 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
         partitions: rows.count(),
         replicas: replicas.len(),
         subject: subject.as_ref(),
+        has_cards: view.applications().next().is_some() || view.remote_storage.is_some(),
     });
 
     let drawn = match () {
