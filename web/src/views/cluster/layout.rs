@@ -9,8 +9,8 @@ const LABELS_PX: f64 = 112.0;
 /// The width of both those columns in a compact map, and the narrowest picture that has them.
 const SLIM_SIDES_PX: f64 = 318.0;
 const MIN_SLIM_PX: f64 = 600.0;
-/// The narrowest compact map that has several rows, such as one beside the inspector, and the height of a row's name.
-const MIN_SEVERAL_PX: f64 = 780.0;
+/// The narrowest compact map that has several rows, such as one on a tablet, and the height of a row's name.
+const MIN_SEVERAL_PX: f64 = 730.0;
 const NAME_PX: f64 = 13.0;
 /// The lowest picture in which other partitions stand beside the subject.
 const MIN_HEIGHT_PX: f64 = 300.0;
