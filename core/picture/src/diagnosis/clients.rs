@@ -32,7 +32,7 @@ pub(super) fn problem(view: &ClusterView, headlines: &[Headline], evidence: Evid
         .or_else(|| producers.find_map(|it| Some(failing(it, recent).or_else(|| blocked(view, it))?.caused_by(it.id))))
         .or_else(|| headlines.iter().find_map(|headline| hanging_transaction(view, headline, evidence.events)))
         .or_else(|| view.clients.iter().find_map(|client| interrupted(client, evidence.events)))
-        .or_else(|| lag::problem(view, evidence))
+        .or_else(|| lag::problem(view, headlines, evidence))
 }
 
 /// Reports a killed or paused client whose work no group can reassign.

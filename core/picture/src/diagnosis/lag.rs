@@ -4,10 +4,10 @@ use lab_common::id::TopicPartition;
 use lab_runtime::{
     metrics::LagStatus,
     trace::{Event, EventKind},
-    view::{ClusterView, ConsumerView, PositionView, ProcessState},
+    view::{ClusterView, ConsumerView, Headline, PositionView, ProcessState},
 };
 
-use super::{Evidence, Health, Level, Problem, evidence::recent};
+use super::{Evidence, Health, Level, Problem, evidence::recent, groups};
 use crate::cluster::leader_log;
 
 /// The period over which the arrival of records is measured.
@@ -19,15 +19,16 @@ const BEHIND_MS: u64 = 3000;
 const FIRST_COMMIT_MS: u64 = 7000;
 /// How long a record may be on its way to a consumer that keeps up.
 const DELIVERY_MS: u64 = 1000;
+const UNREAD: &str = "records wait, and no member reads them";
 
-pub(super) fn problem(view: &ClusterView, evidence: Evidence<'_>) -> Option<Health> {
+pub(super) fn problem(view: &ClusterView, headlines: &[Headline], evidence: Evidence<'_>) -> Option<Health> {
     let consumers = || view.consumers().filter(|it| it.process == ProcessState::Alive && !it.foreign);
     // A member that spends a whole window on one record has stalled its group.
     let advances = |it: &&ConsumerView| it.group_id.is_none() || it.processing_ms < LagStatus::WINDOW_SECONDS * 1000;
     consumers()
         .find_map(|it| overtaken(view, it))
         .or_else(|| consumers().filter(advances).find(|it| falls_behind(view, evidence.events, it)).map(slow))
-        .or_else(|| lagging_group(view, evidence))
+        .or_else(|| lagging_group(view, headlines, evidence))
 }
 
 /// Reports a consumer below the log start offset. It skips the deleted records that it has not prefetched (`UnifiedLog.read`).
@@ -94,7 +95,7 @@ fn slow(consumer: &ConsumerView) -> Health {
     Health { group: consumer.group_id.clone(), ..health.caused_by(consumer.id) }
 }
 
-fn lagging_group(view: &ClusterView, evidence: Evidence<'_>) -> Option<Health> {
+fn lagging_group(view: &ClusterView, headlines: &[Headline], evidence: Evidence<'_>) -> Option<Health> {
     // The lag status follows a recovery only with the next offset commit.
     let lag = evidence.lag.iter().filter(|(group, status)| match status {
         LagStatus::Ok => false,
@@ -104,15 +105,32 @@ fn lagging_group(view: &ClusterView, evidence: Evidence<'_>) -> Option<Health> {
     let lag = lag.filter(|(group, _)| !has_caught_up(view, evidence.events, group));
 
     // A stalled group is more surprising than one without members.
-    let (group, status) = lag.max_by_key(|(_, status)| (*status == LagStatus::Stalled, *status))?;
+    let worst = lag.max_by_key(|(_, status)| (*status == LagStatus::Stalled, *status));
+    if worst.is_none_or(|(_, status)| *status != LagStatus::Stalled)
+        && let Some(health) = without_consumer(view, headlines)
+    {
+        return Some(health);
+    }
+
+    let (group, status) = worst?;
     let (level, state, cause) = match status {
         LagStatus::Ok => return None,
         LagStatus::Warning => (Level::Degraded, "is falling behind", "its lag keeps growing"),
         LagStatus::Stalled => (Level::Outage, "is stalled", "records wait, and a committed offset does not advance"),
-        LagStatus::Stopped => (Level::Degraded, "has stopped", "records wait, and no member reads them"),
+        LagStatus::Stopped => (Level::Degraded, "has stopped", UNREAD),
     };
     let health = Health::new(Problem::Lag, level, format!("Group {group} {state}"), cause);
     Some(Health { group: Some(group.clone()), ..health })
+}
+
+/// Reports records that wait for no consumer. The view alone shows that, before the lag has a trend.
+fn without_consumer(view: &ClusterView, headlines: &[Headline]) -> Option<Health> {
+    view.groups().into_iter().find_map(|group| {
+        let partition = groups::unread(view, headlines, &group)?;
+        let state = if group.members.is_empty() { "has stopped".into() } else { format!("is not reading {partition}") };
+        let health = Health::new(Problem::Lag, Level::Degraded, format!("Group {} {state}", group.id), UNREAD);
+        Some(Health { group: Some(group.id), ..health })
+    })
 }
 
 fn is_newly_assigned(view: &ClusterView, events: &[Event], id: &str) -> bool {

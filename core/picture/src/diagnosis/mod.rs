@@ -13,6 +13,7 @@ pub(crate) mod lag;
 pub mod security;
 mod servers;
 pub mod tiered;
+pub mod trend;
 
 mod why;
 

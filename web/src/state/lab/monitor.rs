@@ -3,10 +3,10 @@
 use std::rc::Rc;
 
 use lab_common::sorted::SortedMap;
+use lab_picture::diagnosis::trend;
 use lab_runtime::{
-    machine::Time,
     metrics::{LagHistory, LagStatus},
-    view::ClusterView,
+    view::{ClusterView, GroupView},
 };
 
 use super::Lab;
@@ -46,20 +46,28 @@ impl Monitor {
 }
 
 impl Lab {
-    /// Fills in the lag status that each of `groups` has at `now`.
-    pub(crate) fn judge_lag(&self, groups: &mut [Group], now: Time) {
-        self.read(|state| {
-            let monitor = state.timeline.monitor.borrow();
-            groups.iter_mut().for_each(|group| group.status = monitor.lag.status(&group.id, now));
-        });
+    /// Fills in the lag status that each of `groups` has in `view`.
+    pub(crate) fn judge_lag(&self, groups: &mut [Group], view: &ClusterView) {
+        let statuses = self.lag_statuses(view);
+        for group in groups {
+            group.status = statuses.iter().find(|(id, _)| *id == group.id).map(|(_, status)| *status);
+        }
     }
 
     /// Returns the lag status of each group in `view` that has one.
     pub(crate) fn lag_statuses(&self, view: &ClusterView) -> Vec<(String, LagStatus)> {
         self.read(|state| {
+            // A real cluster's events may have gaps, and a lesson shows a trend only once the learner has watched it.
+            let is_traced = state.backend.world().is_some() && state.course.is_none();
+            let events = if is_traced { state.timeline.history().until(view.at) } else { &[] };
             let monitor = state.timeline.monitor.borrow();
-            let groups = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|broker| &broker.groups);
-            groups.filter_map(|group| Some((group.id.clone(), monitor.lag.status(&group.id, view.at)?))).collect()
+
+            let status = |group: GroupView| {
+                let status =
+                    trend::lag_status(view, events, &group).or_else(|| monitor.lag.status(&group.id, view.at))?;
+                Some((group.id, status))
+            };
+            view.groups().into_iter().filter_map(status).collect()
         })
     }
 

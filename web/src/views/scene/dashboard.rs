@@ -32,7 +32,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let brokers = cx.view.nodes.iter().filter(|node| node.broker.is_some()).map(|node| node.id).collect::<Vec<_>>();
     let mut groups = model::group::groups(cx.view, &[]);
     groups.retain(|group| samples.iter().any(|sample| sample.lags.contains_key(&group.id)));
-    cx.lab.judge_lag(&mut groups, cx.view.at);
+    cx.lab.judge_lag(&mut groups, cx.view);
     let groups = groups.into_iter().map(|group| (group.id, group.status.map(|it| it.name()))).collect::<Vec<_>>();
     let of_clients: Vec<&str> = CLIENT_METRICS.iter().map(|metric| metric.name).chain(["group-lag"]).collect();
     let mut named = cx.highlights.iter().filter(|part| part.kind == "chart").filter_map(|part| part.name.as_deref());

@@ -66,7 +66,7 @@ pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
     if snapshot.hides_diagnosis() {
         groups.iter_mut().for_each(Group::remove_explanations);
     } else {
-        lab.judge_lag(&mut groups, snapshot.view.at);
+        lab.judge_lag(&mut groups, &snapshot.view);
     }
     groups
 }

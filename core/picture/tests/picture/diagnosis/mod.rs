@@ -4,6 +4,7 @@ mod run;
 
 mod applications;
 mod clients;
+mod groups;
 mod harms;
 mod moves;
 mod servers;

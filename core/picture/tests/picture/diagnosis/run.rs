@@ -110,7 +110,8 @@ impl Run {
         format!("{}: {}", health.symptom, health.cause)
     }
 
-    fn advance(&mut self, ms: u64) {
+    /// Runs without taking a view.
+    pub fn advance(&mut self, ms: u64) {
         self.world.run_for(ms);
         for event in self.world.events_since(self.taken) {
             self.narratives.observe(event);
@@ -128,7 +129,7 @@ impl Run {
         self.lag = self.view.groups().into_iter().filter_map(|group| status(group.id)).collect();
     }
 
-    fn parse(&self, line: &str) -> Action {
+    pub fn parse(&self, line: &str) -> Action {
         let words: Vec<&str> = line.split(' ').collect();
         if let ["produce", topic, key, value] = words[..] {
             let key = Some(key.into());
