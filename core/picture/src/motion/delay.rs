@@ -117,6 +117,11 @@ impl Delay {
                 log.leader = event.node.0;
                 log.leader_epoch = *leader_epoch;
             }
+            // Otherwise, its unfencing would seem to revive the session of its previous incarnation.
+            EventKind::BrokerRegistered { broker, broker_epoch } => {
+                let broker = view.nodes.iter_mut().find(|node| node.id == *broker)?.broker.as_mut()?;
+                broker.broker_epoch = broker.broker_epoch.max(*broker_epoch);
+            }
             _ => apply_to_controller(view, event)?,
         }
         Some(())

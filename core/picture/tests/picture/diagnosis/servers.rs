@@ -1,6 +1,10 @@
 //! The problems of brokers and controllers.
 
-use lab_picture::diagnosis::{Health, Level, Problem};
+use lab_picture::{
+    diagnosis::{Health, Level, Problem},
+    motion::{Delay, Film, Source},
+};
+use lab_runtime::trace::EventKind;
 
 use super::run::Run;
 
@@ -55,4 +59,22 @@ fn the_countdown_ends_at_the_election() {
     assert!(before.level == Level::Outage && before.countdown.is_some(), "{before:?}");
     assert!(elected.symptom.ends_with("changing leader") && elected.countdown.is_none(), "{elected:?}");
     assert_eq!(led.level, Level::Degraded);
+}
+
+#[test]
+fn a_real_broker_that_was_unfenced_since_its_last_report_is_registered() {
+    let mut run = Run::after("sandbox", &["kill 1", "11s"]);
+    run.act(&run.parse("start 1"));
+    let mut delay = Delay::default();
+    delay.add_report(run.world.view());
+
+    let reported = run.events.len();
+    while !run.events[reported..].iter().any(|it| matches!(it.kind, EventKind::BrokerUnfenced { .. })) {
+        run.advance(1);
+    }
+    delay.add_events(run.events[reported..].to_vec());
+    delay.advance(&mut Film::new(Source::Real), run.world.now().plus_ms(20_000));
+
+    run.view = delay.view(run.world.now()).unwrap();
+    assert_eq!(run.health().cause, "broker 1 is not in sync yet");
 }
