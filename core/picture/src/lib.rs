@@ -21,5 +21,6 @@ mod scene;
 mod subject;
 pub mod system;
 pub mod tiers;
+pub mod unloaded;
 
 pub use self::{order::Order, scene::Scene, subject::Subject};

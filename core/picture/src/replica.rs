@@ -7,6 +7,7 @@ use crate::{
     activity::{History, Mark},
     marks,
     rows::{Tile, TileKind},
+    unloaded,
 };
 
 /// The standing of a replica in its partition.
@@ -23,6 +24,8 @@ pub enum Standing {
     OutOfSync,
     Adding,
     Removing,
+    /// Its broker is starting, and has not loaded the log yet.
+    Unloaded,
     NoLog,
 }
 
@@ -31,7 +34,9 @@ impl Standing {
         let partition = &headline.partition;
         let is_up = view.node(broker).is_some_and(|node| node.process != ProcessState::Down);
         let is_handing_over = view.replica(NodeId(partition.leader), &partition.name).is_some_and(|log| !log.is_leader);
+        let is_starting = view.node(broker).is_some_and(unloaded::is_starting) && partition.replicas.contains(&broker);
         match view.replica(broker, &partition.name) {
+            log if is_starting && log.is_none_or(unloaded::is_unloaded) => Self::Unloaded,
             Some(log) if partition.leader == broker.0 && log.is_leader => Self::Leader,
             Some(_) if partition.leader == broker.0 => Self::Elected,
             _ if partition.adding.contains(&broker) => Self::Adding,
@@ -66,9 +71,13 @@ pub fn tile(
     replica: &ReplicaView,
     offset: i64,
 ) -> Option<Tile> {
-    // The view lacks the records that a broker appended while it shut down.
+    // The view lacks the records that a broker appended while it shut down, and those that only an unloaded log has.
     let oldest = replica.cleaned_to.unwrap_or_default().max(replica.log_start_offset);
-    let unseen = replica.tail.last().map_or(0..0, |newest| oldest.max(newest.offset + 1)..replica.log_end_offset);
+    let unseen = match replica.tail.last() {
+        Some(newest) => oldest.max(newest.offset + 1)..replica.log_end_offset,
+        None if unloaded::is_unloaded(replica) => oldest..replica.log_end_offset,
+        None => 0..0,
+    };
     let tile = match unseen.contains(&offset) {
         true => Tile { offset, key: None, value: "…".into(), kind: TileKind::Record },
         false => marks::tile(replica, None, offset)?,

@@ -155,7 +155,7 @@ impl Context<'_> {
                     Standing::Elected => ("Elected, unaware", Tone::Bad),
                     Standing::Outgoing | Standing::StaleLeader => ("Stale leader", Tone::Bad),
                     Standing::OutOfSync => ("Out of sync", Tone::Bad),
-                    Standing::InSync | Standing::Adding | Standing::Removing | Standing::NoLog => {
+                    Standing::InSync | Standing::Adding | Standing::Removing | Standing::Unloaded | Standing::NoLog => {
                         ("Follower", Tone::Plain)
                     }
                 }

@@ -235,7 +235,13 @@ impl State {
     }
 
     fn snapshot(&mut self) -> Snapshot {
-        let view = Rc::new(self.update());
+        let mut view = self.update();
+        // A directed step draws only what its script has prepared.
+        if self.course.as_ref().is_none_or(|course| course.director.is_none()) {
+            let events = self.timeline.history().until(view.at);
+            lab_picture::unloaded::add_logs(&mut view, events);
+        }
+        let view = Rc::new(view);
         let now = if self.is_delayed() { view.at } else { self.backend.now() };
         let playing = self.playback.is_playing();
         let typed = self.requests.command(&self.backend);

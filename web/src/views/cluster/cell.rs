@@ -54,6 +54,7 @@ impl Cx<'_> {
             Standing::OutOfSync => ("is-bad", Some("alert"), if is_chip { "Out" } else { "Out of sync" }),
             Standing::Adding => ("is-absent", Some("plus"), "Adding"),
             Standing::Removing => ("", None, "Leaving"),
+            Standing::Unloaded => ("", None, "Not loaded"),
             Standing::NoLog => ("is-bad", Some("alert"), "No log"),
         };
 

@@ -414,6 +414,7 @@ impl Cx<'_> {
 fn role(headline: &Headline, broker: NodeId, standing: Standing, hides_diagnosis: bool) -> (String, Tone) {
     let (state, tone) = match standing {
         Standing::Adding => ("Being added", Tone::Absent),
+        Standing::Unloaded => ("Not loaded", Tone::Plain),
         Standing::NoLog => ("No log", Tone::Bad),
         Standing::Elected => ("Elected", Tone::Leader),
         Standing::Outgoing => ("Outgoing leader", Tone::Plain),

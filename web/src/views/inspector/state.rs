@@ -206,7 +206,7 @@ fn of_node(view: &ClusterView, id: NodeId) -> Html {
                 <section class="block">
                     <h3>{ "Replicas, as this broker sees them" }</h3>
                     <table><thead><tr><th>{ "partition" }</th><th>{ "role" }</th><th class="n">{ "epoch" }</th><th class="n">{ "HW" }</th><th class="n">{ "LEO" }</th></tr></thead>
-                        <tbody>{ for broker.replicas.iter().map(|r| html! {
+                        <tbody>{ for broker.replicas.iter().filter(|r| !lab_picture::unloaded::is_unloaded(r)).map(|r| html! {
                             <tr key={r.name.to_string()}><td>{ r.name.to_string() }</td>
                                 <td>{ if r.is_leader { "leads".into() } else if r.leader < 0 { "no leader".into() } else { format!("follows {}", r.leader) } }</td>
                                 <td class="n">{ r.leader_epoch }</td><td class="n">{ r.high_watermark }</td><td class="n">{ r.log_end_offset }</td></tr>
