@@ -77,6 +77,7 @@ pub(super) fn harm(blockages: &[&Blockage], plots: &[Plot], view: &ClusterView) 
         at,
         client: first.client(),
         partition: Some(first.partition.clone()),
+        causes: Default::default(),
     })
 }
 

@@ -280,8 +280,7 @@ impl Narratives {
                 self.groups.iter().find(|it| it.id == *group)?.client(member).map(Detail::Client)
             }
             EventKind::Truncated { partition, from, to, .. } => {
-                let (lost, is_certain) = self.ledger.partitions.get(partition)?.lost_between(event.node, *to, *from);
-                Some(Detail::Truncation { lost, is_certain })
+                Some(Detail::Truncation(self.ledger.partitions.get(partition)?.lost_between(event.node, *to, *from)))
             }
             _ => None,
         }

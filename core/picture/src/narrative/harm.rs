@@ -4,12 +4,13 @@ use std::ops::RangeInclusive;
 
 use lab_common::{
     id::{NodeId, TopicPartition},
+    sorted::SortedSet,
     text::count,
     time::Time,
 };
 use lab_runtime::view::ClusterView;
 
-use super::{blockage, text::words};
+use super::{LossCause, blockage, text::words};
 
 const MAX_OCCURRENCES: usize = 1024;
 
@@ -42,6 +43,8 @@ pub struct Harm {
     pub client: Option<NodeId>,
     /// The partition of the latest occurrence.
     pub partition: Option<TopicPartition>,
+    /// The known causes of [`HarmKind::Lost`].
+    pub causes: SortedSet<LossCause>,
 }
 
 impl Harm {
@@ -54,7 +57,9 @@ impl Harm {
         let has_no_group = view.consumers().any(|it| Some(it.id) == self.client && it.group_id.is_none());
 
         match (self.kind, self.client.map(|it| words::client(view, it))) {
-            (HarmKind::Lost, _) => format!("{} {were} lost.", count(self.records, "acknowledged record")),
+            (HarmKind::Lost, _) => {
+                format!("{} {were} lost{}.", count(self.records, "acknowledged record"), self.cause())
+            }
             (HarmKind::Skipped, Some(name)) => {
                 format!("{name} skipped {records}: retention overtook it, so it applied auto.offset.reset.")
             }
@@ -72,6 +77,17 @@ impl Harm {
                 let own = all.find(|it| Some(&it.partition) == self.partition.as_ref() && it.client() == self.client);
                 own.map_or_else(|| "Writes were blocked.".into(), |it| it.text(view))
             }
+        }
+    }
+
+    /// Returns the words that follow "were lost".
+    fn cause(&self) -> String {
+        let mut names: Vec<String> = self.causes.iter().map(|it| it.name().into()).collect();
+        names.dedup();
+        match self.causes.iter().next() {
+            None => String::new(),
+            Some(only) if self.causes.len() == 1 => only.clause().into(),
+            Some(_) => format!(" to {}", words::list(&names)),
         }
     }
 

@@ -58,6 +58,11 @@ impl Ledger {
                 }
             }
             EventKind::TopicDeleted { topic } => self.partitions.retain(|partition, _| partition.topic != *topic),
+            EventKind::PowerLost | EventKind::DiskReplaced => {
+                for lineage in self.partitions.values_mut() {
+                    lineage.circumstances.observe(event);
+                }
+            }
             _ => _ = self.observe_replica(event),
         }
     }
@@ -70,6 +75,25 @@ impl Ledger {
             || (producer.is_some() && losses().any(|it| it.producer.is_none()))
             || self.unconfirmed.iter().any(|(id, first, _)| *first <= now && producer.is_none_or(|it| it == *id));
         (lost > 0 || !is_unknown).then_some(lost.max(0) as u64)
+    }
+
+    /// Adds up `losses`, unless no record remains lost.
+    pub fn total(&self, losses: &mut dyn Iterator<Item = &Loss>) -> Option<Harm> {
+        let losses: Vec<&Loss> = losses.collect();
+        let records = u64::try_from(losses.iter().map(|it| it.records).sum::<i64>()).ok().filter(|it| *it > 0)?;
+        let last = losses.iter().rfind(|it| it.records > 0)?;
+        let client = last.producer.filter(|_| losses.iter().all(|it| it.producer == last.producer));
+
+        let cause = |loss: &&Loss| self.partitions.get(&loss.partition)?.cause(loss.epoch);
+        Some(Harm {
+            kind: HarmKind::Lost,
+            records,
+            is_upper_bound: false,
+            at: last.at,
+            client,
+            partition: Some(last.partition.clone()),
+            causes: losses.iter().filter(|it| it.records > 0).filter_map(cause).collect(),
+        })
     }
 
     /// Whether every acknowledgement and election up to `now` was observed.
@@ -117,6 +141,8 @@ impl Ledger {
     fn observe_replica(&mut self, event: &Event) -> Option<()> {
         let partition = event.kind.partition()?;
         let lineage = self.partitions.get_mut(partition)?;
+        lineage.circumstances.observe(event);
+
         let mut acknowledged = None;
         match event.kind {
             EventKind::PartitionChanged { leader, leader_epoch, ref isr, .. } => {
@@ -160,22 +186,6 @@ impl Ledger {
         lineage.add(run);
         Some(())
     }
-}
-
-/// Adds up `losses`, unless no record remains lost.
-pub(super) fn total(losses: &mut dyn Iterator<Item = &Loss>) -> Option<Harm> {
-    let losses: Vec<&Loss> = losses.collect();
-    let records = u64::try_from(losses.iter().map(|it| it.records).sum::<i64>()).ok().filter(|it| *it > 0)?;
-    let last = losses.iter().rfind(|it| it.records > 0)?;
-    let client = last.producer.filter(|_| losses.iter().all(|it| it.producer == last.producer));
-    Some(Harm {
-        kind: HarmKind::Lost,
-        records,
-        is_upper_bound: false,
-        at: last.at,
-        client,
-        partition: Some(last.partition.clone()),
-    })
 }
 
 /// Adds a change to `losses`. Once they are full, it joins an earlier one, so that only a rewind loses precision.

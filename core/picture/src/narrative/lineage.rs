@@ -5,8 +5,10 @@
 
 use std::collections::VecDeque;
 
-use lab_common::{id::NodeId, time::Time};
+use lab_common::{id::NodeId, sorted::SortedSet, time::Time};
 use lab_history::{Checker, Log, Operation, PartitionId, Position, RecordId, Records};
+
+use super::loss::{Circumstances, Erasure, LossCause};
 
 const MAX_EPOCHS: usize = 64;
 const MAX_RUNS: usize = 2048;
@@ -27,6 +29,7 @@ pub(super) struct Lineage {
     pub runs: VecDeque<Run>,
     /// The offset below which acknowledgements may have gone unobserved, or have been evicted.
     observed_from: i64,
+    pub circumstances: Circumstances,
 }
 
 pub(super) struct Epoch {
@@ -37,6 +40,7 @@ pub(super) struct Epoch {
     pub is_over: bool,
     /// Whether every acknowledged record that the leader could lack was observed.
     pub is_certain: bool,
+    pub erasure: Option<Erasure>,
     /// The leader's epoch cache, as (epoch, start offset).
     cache: Vec<(i32, i64)>,
     end_offset: i64,
@@ -60,6 +64,15 @@ pub(super) struct Run {
     pub lost: u32,
     /// The epoch whose election lost them.
     pub lost_in: i32,
+}
+
+/// The lost records among those that a replica truncates.
+#[derive(Clone)]
+pub(super) struct Truncation {
+    pub lost: u64,
+    /// Whether `lost` counts all of them.
+    pub is_certain: bool,
+    pub causes: SortedSet<LossCause>,
 }
 
 impl Lineage {
@@ -87,7 +100,9 @@ impl Lineage {
         if self.epochs.len() == MAX_EPOCHS {
             self.epochs.remove(0);
         }
-        let epoch = Epoch { number, leader, began, is_over: false, is_certain, cache, end_offset: start_offset };
+        let erasure = self.circumstances.begin_epoch(leader, start_offset, self.runs.back().map_or(0, Run::end));
+        let epoch =
+            Epoch { number, leader, began, is_over: false, is_certain, erasure, cache, end_offset: start_offset };
         self.epochs.insert(self.epochs.partition_point(|it| it.number < number), epoch);
         self.follow(leader, number);
     }
@@ -157,9 +172,9 @@ impl Lineage {
         self.runs.push_back(run);
     }
 
-    /// Counts the lost records that `broker` has at the offsets `from..to`, and says whether that is all of them.
-    pub fn lost_between(&self, broker: NodeId, from: i64, to: i64) -> (u64, bool) {
-        let own = self.runs.iter().filter(|run| run.lost > 0);
+    /// Counts the lost records that `broker` has at the offsets `from..to`.
+    pub fn lost_between(&self, broker: NodeId, from: i64, to: i64) -> Truncation {
+        let own = || self.runs.iter().filter(|run| run.lost > 0);
         let overlap = |run: &Run| {
             let first = from.max(run.end() - i64::from(run.lost));
             if self.epoch_at(broker, first) == run.epoch { (to.min(run.end()) - first).max(0) as u64 } else { 0 }
@@ -167,7 +182,8 @@ impl Lineage {
         let is_certain = self.log_of(broker).is_some_and(|log| {
             from >= self.observed_from && self.epochs.iter().all(|it| it.number <= log.number || it.is_certain)
         });
-        (own.map(overlap).sum(), is_certain)
+        let causes = own().filter(|run| overlap(run) > 0).filter_map(|run| self.cause(run.lost_in)).collect();
+        Truncation { lost: own().map(overlap).sum(), is_certain, causes }
     }
 
     /// Returns the leader epoch of the record that `broker` has at `offset`, or -1.

@@ -14,6 +14,7 @@ mod application;
 mod blockage;
 mod ledger;
 mod lineage;
+mod loss;
 
 mod text;
 
@@ -26,13 +27,16 @@ use lab_runtime::{
     view::{Action, ClusterView},
 };
 
-pub use self::harm::{Harm, HarmKind};
 use self::{
     application::Application,
     harm::HarmLog,
     ledger::Ledger,
     plot::{Origin, Plot},
     rebalance::Group,
+};
+pub use self::{
+    harm::{Harm, HarmKind},
+    loss::LossCause,
 };
 use crate::{Subject, cause, rows::Tone};
 
@@ -141,7 +145,7 @@ impl Narratives {
     /// Returns the totals from `since` up to `view.at`, one for each kind. Blocked writes count only while they last.
     pub fn harms(&self, view: &ClusterView, since: Time) -> Vec<Harm> {
         let period = since..=view.at;
-        let lost = ledger::total(&mut self.ledger.losses.iter().filter(|it| period.contains(&it.at)));
+        let lost = self.ledger.total(&mut self.ledger.losses.iter().filter(|it| period.contains(&it.at)));
         let blocked = blockage::harm(&Vec::from_iter(&blockage::all(view)), &self.plots, view);
         lost.into_iter().chain(self.harms.totals(None, period)).chain(blocked).collect()
     }

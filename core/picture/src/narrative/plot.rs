@@ -9,7 +9,7 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::{application::Symptom, rebalance::Move};
+use super::{application::Symptom, lineage::Truncation, rebalance::Move};
 use crate::cause::faults;
 
 /// The actions of one moment, if any are known, and their effects.
@@ -156,10 +156,7 @@ pub(super) enum Detail {
         epoch: i32,
         candidates: Vec<NodeId>,
     },
-    Truncation {
-        lost: u64,
-        is_certain: bool,
-    },
+    Truncation(Truncation),
 }
 
 impl Effect {

@@ -154,6 +154,7 @@ impl Narratives {
                 at: new.at,
                 client: (committed <= old.start).then_some(old.consumer),
                 partition: Some(partition.clone()),
+                causes: Default::default(),
             };
             self.harms.add(plot, harm);
         }

@@ -57,6 +57,7 @@ impl Narratives {
                     at: event.at,
                     client: Some(event.node),
                     partition: Some(partition.clone()),
+                    causes: Default::default(),
                 };
 
                 let plot = self.overtake(event.node, partition, event.at)?;

@@ -196,6 +196,7 @@ impl Narratives {
                 at,
                 client: Some(producer),
                 partition: ended.partitions.iter().next().cloned(),
+                causes: Default::default(),
             };
             self.harms.add(number, harm);
         }

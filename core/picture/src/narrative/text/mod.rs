@@ -7,6 +7,7 @@ mod groups;
 mod locks;
 mod partitions;
 mod quorum;
+mod returns;
 mod symptoms;
 mod waits;
 
@@ -18,7 +19,7 @@ use lab_common::{
     id::{EventId, TopicPartition},
     time::Time,
 };
-use lab_runtime::view::ClusterView;
+use lab_runtime::{trace::Event, view::ClusterView};
 
 use super::{
     Harm, HarmKind, Narrative, Narratives, Step,
@@ -44,6 +45,8 @@ struct Telling<'a> {
     plot: &'a Plot,
     later: &'a [Plot],
     facts: Vec<&'a Fact>,
+    /// The events of all plots that the causal rules search, including those after `view`.
+    events: &'a [Event],
     harms: &'a HarmLog,
     ledger: &'a Ledger,
     view: &'a ClusterView,
@@ -58,10 +61,10 @@ pub(super) fn tell(
     view: &ClusterView,
     focus: &TopicPartition,
 ) -> Option<Narrative> {
-    let Narratives { plots, ledger, harms, .. } = narratives;
+    let Narratives { plots, events, ledger, harms, .. } = narratives;
     let (plot, later) = plots[index..].split_first()?;
     let facts = plot.facts.iter().filter(|fact| fact.event.at <= view.at).collect();
-    let telling = Telling { plot, later, facts, harms, ledger, view, focus };
+    let telling = Telling { plot, later, facts, events, harms, ledger, view, focus };
 
     let mut harms = harms.totals(Some(plot.number), plot.began..=view.at);
     let ended = harms.iter().map(|it| it.at).fold(telling.ended(), Time::max);
@@ -87,6 +90,11 @@ pub(super) fn tell(
     for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))) {
         steps.push(Step { at: steps.last().map_or(ending.at, |last| last.at.max(ending.at)), ..ending });
     }
+    // A loss matters most, so it remains the last step.
+    let loss = telling.loss();
+    if let Some(step) = loss.as_ref().zip(steps.last()).map(|(loss, last)| telling.loss_step(loss, last)) {
+        steps.push(step);
+    }
     if let Some(fenced) = telling.fencing_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
         steps.truncate(fenced + 1);
     }
@@ -94,7 +102,7 @@ pub(super) fn tell(
         words::fit(&mut step.text);
     }
 
-    let harms = telling.loss().into_iter().chain(harms).collect();
+    let harms = loss.into_iter().chain(harms).collect();
     (!steps.is_empty()).then(|| Narrative { steps, subject: telling.subject(), harms, is_over: telling.is_over() })
 }
 
@@ -108,7 +116,7 @@ impl<'a> Telling<'a> {
         };
 
         let mut steps: Vec<Step> = self.opening().into_iter().chain(lasting).chain(self.waits()).collect();
-        for step in self.effects(is_blocked) {
+        for step in self.effects(is_blocked).into_iter().chain(self.old_session()).chain(self.ineligibility()) {
             insert(&mut steps, step);
         }
         self.add_verdict(&mut steps);
@@ -141,7 +149,7 @@ impl<'a> Telling<'a> {
         steps
     }
 
-    /// Adds the verdict on acknowledged records to the last effect, or as its own step if it does not fit there.
+    /// Adds the verdict of a narrative without a loss to the last effect, or as its own step if it does not fit there.
     fn add_verdict(&self, steps: &mut Vec<Step>) -> Option<()> {
         let (verdict, tone) = self.verdict()?;
         let (last, earlier) = steps.split_last_mut()?;

@@ -31,7 +31,8 @@ impl Telling<'_> {
             self.ledger.epochs(partition, self.view.at).any(|it| (it.number, it.leader.0) == (*leader_epoch, *leader));
         let verb = if leads { "took over" } else { "was elected for" };
         let (how, tone) = match elected.map(|it| (it.claim, it.occasion)) {
-            Some((ElectionBasis::Unclean | ElectionBasis::LastKnown, _)) => (", from outside the ISR", Tone::Bad),
+            Some((ElectionBasis::Unclean, _)) => (", from outside the ISR", Tone::Bad),
+            Some((ElectionBasis::LastKnown, _)) => (", as its last known leader", Tone::Bad),
             Some((_, ElectionTrigger::Balanced)) => (", as its preferred leader", Tone::Good),
             _ => ("", Tone::Good),
         };

@@ -6,6 +6,9 @@ use lab_runtime::trace::EventKind;
 use super::{Effect, Fact, Step, Telling, Tone, words};
 use crate::narrative::plot::Detail;
 
+/// Voters whose timers expire within this time have timed out together.
+const TOGETHER_MS: u64 = 20;
+
 impl Telling<'_> {
     pub(super) fn quorum(&self, alike: &[&Fact]) -> Option<Step> {
         let last = alike.last()?;
@@ -22,13 +25,12 @@ impl Telling<'_> {
                 format!("Epoch {epoch} had no leader: the old leader began it only to step down")
             }
             (Detail::Ballot { epoch, candidates }, _) => {
-                let who = controllers(&mut candidates.iter().copied());
                 let what = if candidates.iter().any(|it| *it != candidates[0]) {
-                    "voted for themselves: a split vote"
+                    "Each candidate had already voted for itself: a split vote".into()
                 } else {
-                    "got no majority"
+                    format!("Controller {} got no majority", candidates[0])
                 };
-                format!("{who} {what}, so epoch {epoch} had no leader")
+                format!("{what}, so epoch {epoch} had no leader")
             }
             (_, EventKind::QuorumLeaderElected { epoch, .. }) => {
                 format!("Controller {node} won epoch {epoch}{}", fact.after())
@@ -44,10 +46,19 @@ impl Telling<'_> {
                 // A leader that resigns notifies the voters, which then need no time-out (KIP-595).
                 let is_unprompted =
                     |it: &&&Fact| self.all(Effect::Resigned).all(|resigned| it.event.at < resigned.event.at);
-                let mut timed_out = alike.iter().filter(is_unprompted).map(|it| it.event.node).peekable();
-                timed_out.peek()?;
-                let who = controllers(&mut timed_out);
-                format!("{who} timed out waiting for a leader, and asked for pre-votes")
+                let timed_out = || alike.iter().filter(is_unprompted).map(|it| &it.event);
+                let first = timed_out().next()?;
+
+                // The leader responds to all fetches when it appends a record, which restarts every follower's
+                // timer (`FollowerState.resetFetchTimeoutForSuccessfulFetch`).
+                let together = || timed_out().filter(|it| it.at.ms_since(first.at) <= TOGETHER_MS).map(|it| it.node);
+                if together().count() > 1 && self.plot.active_controller.is_some_and(|it| self.plot.silences(it)) {
+                    let who = controllers(&mut together());
+                    format!("{who} timed out together, because the fetch timeout is not randomized")
+                } else {
+                    let who = controllers(&mut timed_out().map(|it| it.node));
+                    format!("{who} timed out waiting for a leader, and asked for pre-votes")
+                }
             }
         };
 

@@ -64,7 +64,7 @@ impl Telling<'_> {
                 };
                 vec![step(*producer, text, Tone::Plain)]
             }
-            // A loss matters more, and must remain the last step.
+            // Good news would distract from a loss.
             Symptom::WritesResumed(partition) if self.loss().is_none() => {
                 let delay = words::duration(at.ms_since(self.plot.began));
                 let text = format!("Writes resumed after {delay}, starting with {partition}.");

@@ -6,13 +6,13 @@ use lab_runtime::{
     view::ProcessState,
 };
 
-use super::{Effect, Fact, Telling, Tone, partitions::partitions_of};
+use super::{Effect, Fact, Step, Telling, Tone, partitions::partitions_of};
 use crate::{
     cause::faults,
     narrative::{
-        Harm, HarmKind,
-        ledger::{self, Loss},
-        lineage::Epoch,
+        Harm, HarmKind, LossCause,
+        ledger::Loss,
+        lineage::{Epoch, Truncation},
         plot::Detail,
     },
 };
@@ -34,18 +34,17 @@ impl Succession<'_> {
     }
 }
 
-impl Telling<'_> {
-    /// Returns nothing while the outcome is open, or if the events cannot tell.
-    pub(super) fn verdict(&self) -> Option<(String, Tone)> {
-        let elections = self.elections();
-        let losses = || self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
-        let is_certain = self.is_certain(&elections);
+impl Fact {
+    fn truncation(&self) -> Option<&Truncation> {
+        if let Detail::Truncation(truncation) = &self.detail { Some(truncation) } else { None }
+    }
+}
 
-        if let Some(loss) = self.loss() {
-            let bound = if is_certain || self.ledger.is_complete(self.view.at) { "" } else { "At least " };
-            return Some((format!("{bound}{}", loss.text(self.view)), Tone::Bad));
-        }
-        if !self.is_concluded() || self.awaits_failover() {
+impl Telling<'_> {
+    /// Returns the verdict of a narrative without a loss. Returns nothing while the outcome is open, or if the events
+    /// cannot tell.
+    pub(super) fn verdict(&self) -> Option<(String, Tone)> {
+        if self.loss().is_some() || !self.is_concluded() || self.awaits_failover() {
             return None;
         }
         if self.ledger.has_unconfirmed(self.plot.began, self.view.at) {
@@ -53,15 +52,30 @@ impl Telling<'_> {
         }
 
         // This fault may have contributed to a loss that another narrative tells.
-        let is_harmless = is_certain && losses().all(|it| it.records < 0);
-        is_harmless.then(|| ("No acknowledged record was lost.".into(), Tone::Good))
+        let mut losses = self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
+        let is_harmless = self.is_certain(&self.elections()) && losses.all(|it| it.records < 0);
+
+        let risk = self.all(Effect::Elected).find_map(|fact| match fact.event.kind {
+            EventKind::PartitionChanged { elected, .. } => LossCause::of_unclean(elected?),
+            _ => None,
+        });
+        is_harmless
+            .then(|| (format!("No acknowledged record was lost{}.", risk.map_or("", LossCause::clause)), Tone::Good))
+    }
+
+    /// Returns the step that tells `loss` after the narrative's `last` other step.
+    pub(super) fn loss_step(&self, loss: &Harm, last: &Step) -> Step {
+        let is_exact = self.is_certain(&self.elections()) || self.ledger.is_complete(self.view.at);
+        let text = format!("{}{}", if is_exact { "" } else { "At least " }, loss.text(self.view));
+        let part = loss.partition.as_ref().map_or_else(|| last.part.clone(), |it| format!("partition:{it}"));
+        Step { at: last.at, event: None, part, text, tone: Tone::Bad }
     }
 
     /// Returns the acknowledged records that the narrative's elections lost, or that its truncations removed.
     pub(super) fn loss(&self) -> Option<Harm> {
         let elections = self.elections();
         let losses = self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
-        let elected = ledger::total(&mut losses.filter(|loss| elections.iter().any(|it| it.explains(loss))));
+        let elected = self.ledger.total(&mut losses.filter(|loss| elections.iter().any(|it| it.explains(loss))));
 
         let records = self.truncated();
         if records <= elected.as_ref().map_or(0, |it| it.records) {
@@ -75,6 +89,7 @@ impl Telling<'_> {
             at: last.at,
             client: None,
             partition: last.kind.partition().cloned(),
+            causes: self.facts.iter().filter_map(|it| it.truncation()).flat_map(|it| &it.causes).copied().collect(),
         })
     }
 
@@ -100,7 +115,7 @@ impl Telling<'_> {
         let mut total = 0;
         for partition in partitions_of(&facts) {
             let alike = || facts.iter().filter(|it| it.event.kind.partition() == Some(partition));
-            let lost = |fact: &&Fact| if let Detail::Truncation { lost, .. } = fact.detail { lost } else { 0 };
+            let lost = |fact: &&Fact| fact.truncation().map_or(0, |it| it.lost);
             let of_broker = |fact: &&Fact| alike().filter(|it| it.event.node == fact.event.node).map(lost).sum::<u64>();
             total += alike().map(of_broker).max().unwrap_or(0);
         }
@@ -108,7 +123,7 @@ impl Telling<'_> {
     }
 
     fn is_certain(&self, elections: &[Succession<'_>]) -> bool {
-        let is_counted = |fact: &Fact| matches!(fact.detail, Detail::Truncation { is_certain: true, .. });
+        let is_counted = |fact: &Fact| fact.truncation().is_some_and(|it| it.is_certain);
         let has_evidence = !elections.is_empty() || self.has(Effect::Truncated);
 
         elections.iter().all(|it| it.next.is_some_and(|next| next.is_certain))

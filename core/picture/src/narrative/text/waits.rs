@@ -115,8 +115,10 @@ impl Telling<'_> {
 
     fn awaits_catch_up(&self) -> bool {
         let is_behind = |node: &NodeId| {
+            // Without a leader, there is nothing to catch up with.
+            let mut led = blockage::partitions(self.view).filter(|it| it.leader >= 0);
             self.view.node(*node).is_some_and(runs)
-                && blockage::partitions(self.view).any(|it| it.replicas.contains(node) && !it.isr.contains(node))
+                && led.any(|it| it.replicas.contains(node) && !it.isr.contains(node))
         };
         let is_recovering = self.plot.is_repair && self.view.at.ms_since(self.ended()) < QUIET_MS;
         let has_no_controller = self.view.active_controller().is_none_or(|it| !runs(it));

@@ -33,7 +33,7 @@ pub(super) fn duration(ms: u64) -> String {
 }
 
 /// Joins `items` as in "1, 2 and 3".
-pub(super) fn list(items: &[String]) -> String {
+pub(in crate::narrative) fn list(items: &[String]) -> String {
     match items {
         [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
         _ => items.concat(),

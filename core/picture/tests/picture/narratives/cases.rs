@@ -114,11 +114,13 @@ fn a_stale_leader_loses_what_it_acknowledges() {
         FAILOVER[2],
         FAILOVER[3],
         "  Broker 2 took over orders-1 after 7.6 s.",
-        "  Stale leader 1 kept acknowledging writes. 13 acknowledged records were lost.",
+        "  Stale leader 1 kept acknowledging writes.",
+        "  13 acknowledged records were lost: with acks=1, the leader did not wait for its followers.",
         "You healed all network links.",
         "  The controller unfenced broker 1 *",
         "  Broker 1 truncated 15 records of orders-1.",
-        "  Broker 1 joined the ISR of 3 partitions after * 13 acknowledged records were lost.",
+        "  Broker 1 joined the ISR of 3 partitions after *",
+        "  13 acknowledged records were lost: with acks=1, *",
     ];
     let view = run.world.view();
     assert_lines(&text(&run.narratives(&view)), &lines);
@@ -177,9 +179,9 @@ fn a_cooperative_rebalance_ends_with_its_second_round() {
 fn a_split_vote_skips_an_epoch() {
     let lines = [
         "You killed controller 101, the active controller.",
-        "  Controllers 102 and 103 timed out waiting for a leader, and asked for pre-votes.",
+        "  Controllers 102 and 103 timed out together, because the fetch timeout is not randomized.",
         "  Controllers 102 and 103 won a pre-vote, and asked for votes in epoch 2.",
-        "  Controllers 102 and 103 voted for themselves: a split vote, so epoch 2 had no leader.",
+        "  Each candidate had already voted for itself: a split vote, so epoch 2 had no leader.",
         "  Controller 102 won epoch 3 after * s. No acknowledged record was lost.",
     ];
     assert_lines(&narrate("sandbox", "kill:101 10s"), &lines);

@@ -6,6 +6,8 @@ mod history;
 
 mod cases;
 mod endings;
+mod losses;
+mod returns;
 mod silent_clients;
 
 mod oracle;
