@@ -77,3 +77,19 @@ async fn a_double_click_stays_on_the_page_and_the_result_fits_the_screen() {
         page.close().await;
     }
 }
+
+#[tokio::test]
+async fn killing_a_follower_is_explained() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1280, 720).await;
+    let shows =
+        |words: &'static str| page.until(words, STEPS, move |text| text.as_str().is_some_and(|it| it.contains(words)));
+
+    page.press_button("Kill broker 2").await;
+    shows("You killed broker 2, a follower. Orders wait").await;
+    page.act("wait 12s").await;
+    shows("acknowledges orders without it").await;
+    page.press_button("Kill broker 1").await;
+    shows("You killed broker 1, the leader. Broker 2 is down too.").await;
+    page.close().await;
+}

@@ -3,6 +3,7 @@
 mod failover;
 mod narration;
 mod stage;
+mod steps;
 
 use std::rc::Rc;
 

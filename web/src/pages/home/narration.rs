@@ -12,17 +12,18 @@ use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::{
-    failover::{Failover, Outcome},
+    failover::Failover,
     next_stop, real_code_note,
     stage::Stage,
+    steps::{self, catching_up},
 };
 use crate::{
-    base::{icon::Glyph, pace},
+    base::icon::Glyph,
     state::{
         context::use_lab,
         lab::{Lab, Snapshot},
         memory::{Memory, use_memory},
-        model::{self, count, runs},
+        model::{self, runs},
     },
     views::{
         motion::{pace_label, use_focus, use_revision},
@@ -126,7 +127,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
                 { mirror::partitions(&headlines, false) }
             </div>
             { stage.draw(snapshot, revision, &onact) }
-            <div class="hm-steps" aria-live="polite">{ steps(&stage) }</div>
+            <div class="hm-steps" aria-live="polite">{ steps::draw(&stage) }</div>
             <div class="hm-action">
                 { main_button(&stage, &memory, &onact, &main_ref) }
                 if phase == Phase::Ended { <button class="ui-quiet" onclick={again}><Glyph name="replay" />{ "Break it again" }</button> }
@@ -146,12 +147,6 @@ fn restart_brokers(lab: &Lab) {
         lab.act_or_notify(&Action::Start { node: node.id });
     }
     lab.play(true);
-}
-
-/// Returns a running broker that has not rejoined the ISR yet.
-fn catching_up(stage: &Stage<'_>) -> Option<NodeId> {
-    let mut outside = stage.partition.replicas.iter().copied().filter(|id| !stage.partition.isr.contains(id));
-    outside.find(|id| stage.view.node(*id).is_some_and(runs))
 }
 
 /// Renders the main button. It is one element in all phases, so that it keeps the keyboard focus. During the failover
@@ -174,41 +169,4 @@ fn main_button(stage: &Stage<'_>, memory: &Memory, onact: &Callback<Action>, nod
     let disabled = onclick.is_none().then_some("true");
     let onclick = onclick.unwrap_or_default();
     html! { <button class="ui-button is-primary" ref={node_ref.clone()} aria-disabled={disabled} {onclick}>{ content }</button> }
-}
-
-/// Renders the steps of the failover so far, or what the picture shows before it.
-fn steps(stage: &Stage<'_>) -> Html {
-    let leader = stage.partition.leader;
-    let Some(failover) = stage.failover else {
-        let text = match catching_up(stage) {
-            _ if leader < 0 => "The partition has no leader. Start a broker.".to_owned(),
-            Some(broker) => format!("Broker {broker} is catching up with the leader."),
-            None => format!("The producer sends orders to broker {leader}, the leader. The followers replicate them."),
-        };
-        return html! { <p>{ text }</p> };
-    };
-    let is_lossless = failover.outcome.is_none_or(|outcome| outcome.lost == 0);
-    let second = match failover.election {
-        Some(election) if election.leader == failover.victim => "It restarted, and the controller elected it again.",
-        Some(_) if is_lossless => "Its heartbeats stopped, so the controller elected an up-to-date follower.",
-        Some(_) => "Its heartbeats stopped, so the controller elected a follower that was behind.",
-        None if leader < 0 => "The controller has no up-to-date follower to elect. Start a broker.",
-        None => "Its heartbeats stopped. The controller waits for the broker session to expire.",
-    };
-    html! {
-        <ol>
-            <li><b aria-hidden="true">{ "1" }</b><span>{ format!("You killed broker {}, the leader.", failover.victim) }</span></li>
-            <li><b aria-hidden="true">{ "2" }</b><span>{ second }</span></li>
-            { failover.outcome.map(ending) }
-        </ol>
-    }
-}
-
-fn ending(outcome: Outcome) -> Html {
-    let (class, loss) = match outcome.lost {
-        0 => ("is-good", "No acknowledged record was lost.".to_owned()),
-        lost => ("is-bad", format!("The cluster lost {}.", count(lost as usize, "acknowledged record"))),
-    };
-    let takeover = format!("Broker {} took over in {}. ", outcome.leader, pace::tenths(outcome.took_ms));
-    html! { <li {class}><b aria-hidden="true">{ "3" }</b><strong><span>{ takeover }</span><span>{ loss }</span></strong></li> }
 }

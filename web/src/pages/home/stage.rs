@@ -45,7 +45,9 @@ impl Stage<'_> {
         let reserved = Rc::new(reserved());
         let extremes = [Rc::clone(&reserved), reserved];
         let leader = NodeId(self.partition.leader);
-        let is_available = self.is_running(leader);
+        let isr = &self.partition.isr;
+        let is_available =
+            isr.len() as i32 >= self.partition.min_insync_replicas && isr.iter().all(|id| self.is_running(*id));
         let sending = match failover::pending(self.view, &self.partition.name) {
             waiting if waiting > 0 && (!is_available || self.failover.is_some()) => {
                 format!("{} waiting", count(waiting as usize, "order"))
@@ -70,7 +72,7 @@ impl Stage<'_> {
                     <i class="hm-board" data-place={Place::Board.to_string()} />
                     <div>{ for brokers.iter().map(|broker| self.switch(*broker, onact)) }</div>
                     { self.crash(first) }
-                    <div class="hm-columns hm-result">{ self.failover.and_then(|it| it.outcome).map(|it| result(it, first)) }</div>
+                    <div class="hm-columns hm-result">{ self.failover.and_then(|it| it.outcome).map(|it| result(it, first, self.newest())) }</div>
                 </PictureView>
                 <div class="hm-beats" aria-hidden="true">{ for brokers.iter().map(|broker| self.heartbeats(*broker)) }</div>
                 <div class="hm-party hm-controller" data-place={controller.map(|id| Place::Controller(id).to_string())}><Glyph name="hex" /><b>{ "Controller" }</b>{ self.controller_status() }</div>
@@ -238,18 +240,23 @@ fn callout(number: usize, text: String, tone: Option<&'static str>) -> Html {
 }
 
 /// Renders the brackets under the records that were acknowledged before the election, and under those that waited.
-fn result(outcome: Outcome, first: i64) -> Html {
+fn result(outcome: Outcome, first: i64, end: i64) -> Html {
     let Outcome { acknowledged, lost, waited, has_caught_up, .. } = outcome;
     let tone = if lost == 0 { "is-good" } else { "is-bad" };
     let style = format!("--split:{}", grid_line(acknowledged - lost, first));
-    let orders = count(waited as usize, "order");
-    let waiting = if has_caught_up { "waited in the producer, and then arrived" } else { "still in the producer" };
+    // The bracket also spans the orders that were sent after the outage.
+    let later = end - (acknowledged - lost);
+    let waiting = match count(waited as usize, "order") {
+        orders if !has_caught_up => format!("{orders} still in the producer"),
+        _ if later > waited => format!("{waited} of these {later} orders waited in the producer"),
+        orders => format!("{orders} waited in the producer, and then arrived"),
+    };
     html! {
         <>
             <p class={classes!("hm-bracket", "is-earlier", tone)} style={style.clone()}>
                 { callout(3, format!("{acknowledged} acknowledged, {lost} lost"), Some(tone)) }
             </p>
-            if waited > 0 { <p class="hm-bracket is-later" {style}>{ format!("{orders} {waiting}") }</p> }
+            if waited > 0 { <p class="hm-bracket is-later" {style}>{ waiting }</p> }
         </>
     }
 }
