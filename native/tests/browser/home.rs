@@ -86,7 +86,7 @@ async fn killing_a_follower_is_explained() {
         |words: &'static str| page.until(words, STEPS, move |text| text.as_str().is_some_and(|it| it.contains(words)));
 
     page.press_button("Kill broker 2").await;
-    shows("You killed broker 2, a follower. Orders wait").await;
+    shows("You killed broker 2, which is a follower. Orders wait").await;
     page.act("wait 12s").await;
     shows("acknowledges orders without it").await;
     page.press_button("Kill broker 1").await;

@@ -47,18 +47,18 @@ fn without_failover(stage: &Stage<'_>) -> String {
     }
 
     let down = down(stage);
-    let (killed, them) = match down[..] {
+    let (killed, silent) = match down[..] {
         [] => return all_running(stage),
-        [one] => (format!("You killed broker {one}, a follower."), "it"),
-        _ => (format!("You killed brokers {}, both followers.", model::list(&down, " and ")), "them"),
+        [one] => (format!("You killed broker {one}, which is a follower."), "it"),
+        _ => (format!("You killed brokers {}.", model::list(&down, " and ")), "an in-sync follower"),
     };
     // The leader waits for every in-sync replica (`Partition.checkEnoughReplicasReachOffset`).
     if down.iter().any(|id| partition.isr.contains(id)) {
-        format!("{killed} Orders wait for {them} until the controller notices the missing heartbeats.")
+        format!("{killed} Orders wait for {silent} until the controller notices the missing heartbeats.")
     } else if (partition.isr.len() as i32) < partition.min_insync_replicas {
         format!("{killed} Too few replicas are in sync, so the leader acknowledges no orders. Start a broker.")
     } else {
-        format!("{killed} Broker {leader} is still the leader, and acknowledges orders without {them}.")
+        format!("{killed} Broker {leader} is still the leader, and acknowledges orders without it.")
     }
 }
 
