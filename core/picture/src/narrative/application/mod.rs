@@ -4,6 +4,7 @@ mod keys;
 mod locks;
 mod progress;
 mod reads;
+mod resumption;
 mod retention;
 mod transactions;
 mod writes;
@@ -14,12 +15,15 @@ use lab_common::{
 };
 use lab_runtime::trace::Event;
 
-pub(super) use self::locks::LockChange;
+pub(super) use self::{
+    locks::LockChange,
+    resumption::{REPLAY_MS, Resumption},
+};
 use super::{Narratives, plot::Plot};
 
 /// The most entries in each table of clients, partitions or keys. Further ones are not followed.
 const MAX_ENTRIES: usize = 4096;
-const MAX_SYMPTOMS: usize = 256;
+pub(super) const MAX_SYMPTOMS: usize = 256;
 /// The time within which a request that was sent before a fault takes effect.
 pub(super) const IN_FLIGHT_MS: u64 = 500;
 
@@ -48,6 +52,10 @@ pub(super) enum Symptom {
         partition: TopicPartition,
     },
     KeyMoved(String),
+    Resumed {
+        consumer: NodeId,
+        how: Resumption,
+    },
     /// Records that a killed share consumer had acquired changed their state.
     Locks {
         consumer: NodeId,
@@ -83,6 +91,7 @@ impl Narratives {
     pub(super) fn observe_application(&mut self, event: &Event) {
         self.observe_reads(event);
         self.observe_retention(event);
+        self.observe_resumption(event);
         self.observe_key(event);
         self.observe_locks(event);
         self.observe_transaction(event);

@@ -45,6 +45,10 @@ impl Reads {
         }
     }
 
+    pub(super) fn group(&self, consumer: NodeId) -> Option<&str> {
+        self.members.get(&consumer).map(|(group, _)| group.as_str())
+    }
+
     pub(super) fn is_share_consumer(&self, node: NodeId) -> bool {
         self.reader(node).is_none()
     }
@@ -142,6 +146,11 @@ impl Narratives {
     }
 
     fn read(&mut self, partition: &TopicPartition, new: Span) -> Option<()> {
+        // A member reads outside its assignment only to fill a state store, which processes no record again.
+        if self.application.reads.members.get(&new.consumer).is_some_and(|(_, it)| !it.contains(partition)) {
+            return None;
+        }
+
         let progress = self.application.reads.progress_of(new.consumer, partition)?;
         let committed = progress.committed;
 

@@ -5,6 +5,7 @@ mod opening;
 mod clients;
 mod groups;
 mod locks;
+mod outcomes;
 mod partitions;
 mod quorum;
 mod returns;
@@ -87,7 +88,7 @@ pub(super) fn tell(
 
     let mut steps = telling.course(lasting, is_blocked);
     let endings = telling.moved_keys().into_iter().chain(telling.clean_handover()).chain(telling.lock_endings());
-    for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))) {
+    for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))).chain(telling.outcomes()) {
         steps.push(Step { at: steps.last().map_or(ending.at, |last| last.at.max(ending.at)), ..ending });
     }
     // A loss matters most, so it remains the last step.

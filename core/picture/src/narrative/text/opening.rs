@@ -2,7 +2,7 @@
 
 use lab_common::id::{NodeId, NodeKind};
 use lab_runtime::{
-    command::{AdminCommand, ConsumerCommand},
+    command::{AdminCommand, ConsumerCommand, OffsetReset},
     trace::{Event, EventKind, Names, PipelineEvent},
     view::Action,
 };
@@ -173,6 +173,9 @@ impl Telling<'_> {
                 ConsumerCommand::Processing { ms: 0 } => (consumer, "let", " run at full speed".into()),
                 ConsumerCommand::Processing { ms } => {
                     (consumer, "slowed", format!(" to {} per record", words::duration(*ms)))
+                }
+                ConsumerCommand::Seek { partition, to: OffsetReset::Earliest } => {
+                    (consumer, "made", format!(" read {partition} from its beginning"))
                 }
                 _ => (consumer, "made", format!(" {}", command.words().join(" "))),
             },

@@ -73,6 +73,7 @@ impl Telling<'_> {
             Symptom::WritesResumed(_)
             | Symptom::HandedOver
             | Symptom::KeyMoved(_)
+            | Symptom::Resumed { .. }
             | Symptom::Locks { .. }
             | Symptom::NoTransaction(_)
             | Symptom::TransactionWrote(_) => Vec::new(),

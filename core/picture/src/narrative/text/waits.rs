@@ -99,6 +99,7 @@ impl Telling<'_> {
             let mut groups = self.view.nodes.iter().filter_map(|it| it.broker.as_ref()).flat_map(|it| &it.groups);
             let is_recent = self.view.at.ms_since(last.event.at) < QUIET_MS;
             return last.effect != Effect::Settled
+                && !self.kept_assignment()
                 && groups.any(|it| {
                     Some(it.id.as_str()) == group_of(&last.event.kind)
                         && !it.members.is_empty()
