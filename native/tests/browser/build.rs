@@ -29,7 +29,7 @@ async fn a_cluster_is_built_and_has_an_address() {
     page.find("dialog", "Build a cluster").await;
     wait_for_scenario_line(&page, "topic orders partitions=3 rf=3 min.insync.replicas=2").await;
     page.screenshot("build-open").await;
-    page.press_button("Two racks").await;
+    page.press_button("Two zones").await;
     wait_for_scenario_line(&page, "broker 2 broker.rack=b").await;
     choose(&page, "combobox", "brokers of the cluster", "5").await;
     choose(&page, "textbox", "broker.rack of broker 5", "c").await;
@@ -110,7 +110,7 @@ async fn a_broken_text_names_line_and_cure() {
     page.until("two brokers", BROKERS, |brokers| brokers == 2).await;
     // Racks are also available on a phone.
     page.press_button("Build").await;
-    page.press_button("Two racks").await;
+    page.press_button("Two zones").await;
     page.press_button("Start this cluster").await;
     page.press_button("Switch off rack a").await;
     let down = "window.lab.view().nodes.filter(n => n.rack === 'a').map(n => n.process)";

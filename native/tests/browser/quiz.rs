@@ -146,7 +146,6 @@ async fn a_read_only_cluster_is_asked_about_without_a_fault() {
 async fn a_hidden_fault_needs_replication_and_its_first_try_is_reviewed() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=one-broker"), 1366, 650).await;
-    page.press_button("Inspect").await;
     page.press_button("Break something for me").await;
     until_panel_says(&page, "needs a partition with two running in-sync replicas").await;
 

@@ -95,6 +95,28 @@ async fn a_rebalance_shows_every_member_and_the_partitions_that_moved() {
 }
 
 #[tokio::test]
+async fn a_move_waits_for_its_moment_until_it_is_cancelled_or_times_out() {
+    let Some(server) = Server::serve() else { return };
+    let page = open(&server, "scenario=transactions,quiet,opens=9000").await;
+    page.click_button("Kill P1").await;
+    page.eval("clock.step(500)").await;
+    assert!(page.text(".mp-moves").await.contains("Waiting for P1 to write in a transaction"));
+    page.click_button("Cancel the move").await;
+
+    page.click_button("Kill P1").await;
+    let alert = "clock.step(1000).then(() => document.querySelector('[role=alert]')?.innerText ?? '')";
+    page.until("the time-out", alert, |it| it.to_string().contains("The move was cancelled")).await;
+    assert_eq!(page.eval("lab.events(0).some(it => it.kind === 'killed')").await, false);
+
+    page.find("link", "Share groups").await.focus().await;
+    page.press("Enter").await;
+    page.click_button("Kill consumer A now").await;
+    let sentences = "clock.step(500).then(() => document.querySelector('.mp-strip').textContent)";
+    page.until("the locks", sentences, |it| it.to_string().contains("A had locked")).await;
+    page.close().await;
+}
+
+#[tokio::test]
 async fn the_keyboard_reaches_the_main_buttons_and_keeps_its_focus() {
     let Some(server) = Server::serve() else { return };
     let page = open(&server, "sandbox").await;

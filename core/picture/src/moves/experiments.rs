@@ -6,19 +6,15 @@ use lab_runtime::{
     view::{Action, ConsumerView, DirectoryFault, ProcessState, RemoteStorageFault},
 };
 
-use super::{Move, Situation, follow_ups, pace};
+use super::{Moment, Move, Situation, access, follow_ups, pace};
 use crate::{
     Order, Subject,
     cluster::{brokers, voters},
     diagnosis::directories,
-    narrative::HarmKind,
 };
 
-/// How often the kill of a transactional producer leads the moves, if it keeps falling between two transactions.
-const TRANSACTION_ATTEMPTS: usize = 3;
-
-struct Experiment {
-    opening: Move,
+pub(super) struct Experiment {
+    pub opening: Move,
     /// The time at which it was last tried.
     tried: Option<Time>,
 }
@@ -42,6 +38,7 @@ pub(super) fn all(situation: &Situation<'_>) -> Vec<Move> {
         featured.map(|it| kill_consumer(situation, it)),
         featured.map(|it| slow_consumer(situation, it)),
         kill_transactional(situation),
+        access::raise_quota(situation).map(|opening| Experiment { opening, tried: None }),
         lose_rack(situation),
         fail_directory(situation),
         cut_remote_storage(situation),
@@ -75,7 +72,7 @@ fn next_after_failover(situation: &Situation<'_>) -> Option<Experiment> {
 }
 
 /// The controller elects a new leader from the ISR (`PartitionChangeBuilder`).
-fn kill_leader(situation: &Situation<'_>) -> Option<Experiment> {
+pub(super) fn kill_leader(situation: &Situation<'_>) -> Option<Experiment> {
     let partition = situation.partitions.first()?;
     let node = NodeId(partition.leader);
 
@@ -93,7 +90,7 @@ fn kill_leader(situation: &Situation<'_>) -> Option<Experiment> {
 }
 
 /// An election needs a majority of the voters (KIP-595).
-fn kill_controller(situation: &Situation<'_>) -> Option<Experiment> {
+pub(super) fn kill_controller(situation: &Situation<'_>) -> Option<Experiment> {
     let node = situation.view.active_controller().filter(|it| it.process == ProcessState::Alive)?.id;
     let voters = voters(situation.view);
 
@@ -127,19 +124,22 @@ fn add_consumer(situation: &Situation<'_>, like: &ConsumerView) -> Option<Experi
     Some(Experiment { opening: pace::add_consumer(situation, like)?, tried })
 }
 
-fn kill_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experiment {
-    let hint = match consumer.share {
+pub(super) fn kill_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experiment {
+    let label = format!("Kill consumer {}", consumer.name);
+    let kill = vec![Action::Kill { node: consumer.id }];
+    let opening = match consumer.share {
         // KIP-932
-        Some(_) => "The records that it has acquired go to another member.",
+        Some(_) => {
+            Move::new(&label, "It is killed while it holds a record lock. Another member gets the record.", Vec::new())
+                .then(Moment::RecordLock(consumer.id), kill)
+        }
         // `GroupMetadataManager`
-        None => "Its partitions wait until its member session times out.",
+        None => Move::new(&label, "Its partitions wait until its member session times out.", kill),
     };
-    let opening =
-        Move::new(&format!("Kill consumer {}", consumer.name), hint, vec![Action::Kill { node: consumer.id }]);
     Experiment { opening, tried: situation.last_kill(&|id| is_peer(situation, consumer, id)) }
 }
 
-fn slow_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experiment {
+pub(super) fn slow_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experiment {
     let action = pace::slowing(situation.view, situation.events, consumer.id);
     let opening = Move::new(
         &format!("Slow consumer {}", consumer.name),
@@ -151,16 +151,13 @@ fn slow_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experime
 }
 
 /// An open transaction holds back the last stable offset (KIP-98).
-fn kill_transactional(situation: &Situation<'_>) -> Option<Experiment> {
-    let mut running = situation.view.writers().filter(|it| !it.foreign && it.process == ProcessState::Alive);
-    let node = running.find(|it| it.transactional_id.is_some())?.id;
+pub(super) fn kill_transactional(situation: &Situation<'_>) -> Option<Experiment> {
+    let node = situation.transactional_writer()?;
 
-    let kills = situation.actions.iter().filter(|it| it.node == node && it.kind == EventKind::Killed).count();
-    let is_done = situation.harm(HarmKind::Aborted).is_some() || kills >= TRANSACTION_ATTEMPTS;
-
-    let hint = "A transaction that it leaves open blocks read_committed consumers.";
-    let opening = Move::new(&format!("Kill {}", situation.view.name(node)), hint, vec![Action::Kill { node }]);
-    Some(Experiment { opening, tried: situation.last_kill(&|id| id == node).filter(|_| is_done) })
+    let hint = "It is killed in a transaction, which then blocks read_committed consumers.";
+    let opening = Move::new(&format!("Kill {}", situation.view.name(node)), hint, Vec::new())
+        .then(Moment::OpenTransaction(node), vec![Action::Kill { node }]);
+    Some(Experiment { opening, tried: situation.last_kill(&|id| id == node) })
 }
 
 /// Replicas are spread over racks (KIP-36). The second rack is chosen, because the first may hold the quorum's majority.
@@ -168,13 +165,16 @@ fn lose_rack(situation: &Situation<'_>) -> Option<Experiment> {
     let racks: SortedSet<&String> = brokers(situation.view).filter_map(|(node, _)| node.rack.as_ref()).collect();
     let rack = racks.into_iter().nth(1)?;
 
-    let hint = "Every broker and controller in the rack loses power.";
-    let opening = Move::new(&format!("Switch off rack {rack}"), hint, vec![Action::LoseRack { rack: rack.clone() }]);
+    let opening = switch_off(rack, "Every broker and controller in the rack loses power.");
     Some(Experiment { opening, tried: situation.last(&|it| it.kind == EventKind::PowerLost) })
 }
 
+pub(super) fn switch_off(rack: &str, hint: &str) -> Move {
+    Move::new(&format!("Switch off rack {rack}"), hint, vec![Action::LoseRack { rack: rack.into() }])
+}
+
 /// A broker survives the failure of any directory but that of its metadata log (KIP-858).
-fn fail_directory(situation: &Situation<'_>) -> Option<Experiment> {
+pub(super) fn fail_directory(situation: &Situation<'_>) -> Option<Experiment> {
     let node = NodeId(situation.partitions.first()?.leader);
     let broker = situation.view.node(node)?.broker.as_ref()?;
     let (directory, disk) =
@@ -187,7 +187,7 @@ fn fail_directory(situation: &Situation<'_>) -> Option<Experiment> {
 }
 
 /// A local segment is deleted only after its upload (KIP-405).
-fn cut_remote_storage(situation: &Situation<'_>) -> Option<Experiment> {
+pub(super) fn cut_remote_storage(situation: &Situation<'_>) -> Option<Experiment> {
     situation.view.remote_storage.as_ref()?;
 
     let action = Action::RemoteStorage { fault: RemoteStorageFault::Cut };

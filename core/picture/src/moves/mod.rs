@@ -1,7 +1,13 @@
-//! The next moves that the Sandbox suggests, derived from the cluster's state and from what has happened to it.
+//! The next moves that the Sandbox suggests: those of a preset, or else derived from the cluster's state and
+//! from what has happened to it.
 
+mod moment;
 mod situation;
 
+mod first_moves;
+mod preset;
+
+mod access;
 mod experiments;
 mod follow_ups;
 mod pace;
@@ -10,8 +16,12 @@ mod waits;
 
 use lab_runtime::view::{Action, ClusterView};
 
-pub use self::pace::slowing;
 use self::situation::Situation;
+pub use self::{
+    moment::{Deferred, Moment},
+    pace::slowing,
+    preset::{PRESETS, Preset},
+};
 use crate::{
     Subject,
     diagnosis::{Diagnosis, Evidence},
@@ -28,17 +38,20 @@ pub struct Move {
     pub hint: String,
     /// The actions to take, in order and at one instant.
     pub actions: Vec<Action>,
+    /// The actions that follow when their moment comes.
+    pub deferred: Option<Deferred>,
     /// The time by which the page fast-forwards after the actions.
     pub wait_ms: u64,
 }
 
 /// Returns at most three moves, the best first, or none during a short wait. With `is_real`, they are limited to what a
-/// cluster of real processes can do.
+/// cluster of real processes can do. `preset` is the preset that the cluster runs, until the user has changed it.
 pub fn suggest(
     view: &ClusterView,
     diagnosis: &Diagnosis,
     evidence: Evidence<'_>,
     subject: &Subject,
+    preset: Option<&Preset>,
     is_real: bool,
 ) -> Vec<Move> {
     let skip = waits::long(view).filter(|_| !is_real);
@@ -47,6 +60,12 @@ pub fn suggest(
     }
 
     let situation = Situation::new(view, diagnosis, evidence, subject);
+    let first_moves = preset.iter().flat_map(|it| it.first_moves).flat_map(|it| it.offer(&situation));
+    let first_moves = Vec::from_iter(first_moves.take(MAX_MOVES));
+    if !first_moves.is_empty() {
+        return first_moves;
+    }
+
     let is_possible = |it: &Move| !is_real || it.suits_real_cluster(view);
     let mut repairs = repairs::all(&situation);
     repairs.retain(is_possible);
@@ -69,7 +88,11 @@ pub fn suggest(
 
 impl Move {
     fn new(label: &str, hint: &str, actions: Vec<Action>) -> Self {
-        Self { label: label.into(), hint: hint.into(), actions, wait_ms: 0 }
+        Self { label: label.into(), hint: hint.into(), actions, deferred: None, wait_ms: 0 }
+    }
+
+    fn then(self, moment: Moment, actions: Vec<Action>) -> Self {
+        Self { deferred: Some(Deferred { moment, actions }), ..self }
     }
 
     fn skip(label: &str, hint: &str, wait_ms: u64) -> Self {
@@ -82,6 +105,6 @@ impl Move {
             Action::Cut { .. } | Action::Heal => true,
             _ => false,
         };
-        self.wait_ms == 0 && self.actions.iter().all(is_supported)
+        self.wait_ms == 0 && self.deferred.is_none() && self.actions.iter().all(is_supported)
     }
 }

@@ -6,7 +6,7 @@ use lab_runtime::{
     view::{Action, ClientView, ClusterView, DirectoryFault, LinkView, NodeView, ProcessState, RemoteStorageFault},
 };
 
-use super::{Move, Situation};
+use super::{Move, Situation, access};
 use crate::{
     Order,
     diagnosis::evidence::{last_transition, stops},
@@ -29,6 +29,7 @@ pub(super) fn all(situation: &Situation<'_>) -> Vec<Move> {
     }
 
     moves.extend(remote_storage(view));
+    moves.extend(access::restore_acl(situation));
     moves.extend(view.externals.iter().filter_map(|it| process(view, it.id, it.process)));
     moves.extend(view.clients.iter().filter_map(|it| client(situation, it)));
     moves

@@ -74,6 +74,12 @@ impl<'a> Situation<'a> {
         self.view.producers().filter(|it| !it.foreign && it.process == ProcessState::Alive)
     }
 
+    /// Returns the first of the lab's running producers and applications that uses transactions.
+    pub fn transactional_writer(&self) -> Option<NodeId> {
+        let mut running = self.view.writers().filter(|it| !it.foreign && it.process == ProcessState::Alive);
+        running.find(|it| it.transactional_id.is_some()).map(|it| it.id)
+    }
+
     /// Returns the lab's consumers that are in `state`, except those of applications.
     pub fn consumers(&self, state: ProcessState) -> impl Iterator<Item = &'a ConsumerView> {
         self.view.clients.iter().filter_map(move |client| match client {

@@ -155,9 +155,6 @@ async fn a_missed_prediction_and_a_missed_hidden_fault_are_cleared_by_right_answ
     };
     page.goto(&server.url("/#scenario=sandbox")).await;
     page.find("button", "Kill broker 3").await;
-    if page.try_find("button", "Break something for me").await.is_none() {
-        page.press_button("Inspect").await;
-    }
     // This selects the first broker and the first fault. The review must repeat them, whatever the next random number.
     page.eval("void (Math.random = () => 0)").await;
     page.press_button("Break something for me").await;

@@ -1,16 +1,22 @@
-//! The list of things to try: a link for each of the main presets, and a menu for the others.
+//! The list of things to try: a link for each of the main presets, a menu for the others, and the hidden fault.
 
+use lab_picture::moves::{PRESETS, Preset};
 use yew::prelude::*;
 
 use crate::{
     state::{
         context::{use_choose, use_lab},
         lab::Lab,
-        model::preset::{FEATURED, PRESETS, Preset},
         ui::{Dialog, UiAction},
     },
-    views::widgets::menu::Menu,
+    views::widgets::menu::{Menu, MenuItem},
 };
+
+/// The number of presets that have a link of their own. The others are in a menu.
+const FEATURED: usize = 7;
+
+const HIDDEN_FAULT: &str = "Break something for me";
+const HIDDEN_FAULT_HINT: &str = "A copy of this cluster gets a hidden fault, and you find it.";
 
 #[derive(Properties, PartialEq)]
 pub(super) struct PresetsProps {
@@ -20,7 +26,10 @@ pub(super) struct PresetsProps {
 
 #[component]
 pub(super) fn Presets(PresetsProps { is_folded }: &PresetsProps) -> Html {
-    let current = use_lab().workspace().preset;
+    let lab = use_lab();
+    let current = lab.workspace().preset;
+    // The requests of a graded round are a recording, which cannot react to a fault.
+    let can_break = lab.workspace().round.is_none();
     let choose = use_choose();
     let link = |preset: &'static Preset, is_described: bool| {
         let choose = choose.clone();
@@ -33,10 +42,22 @@ pub(super) fn Presets(PresetsProps { is_folded }: &PresetsProps) -> Html {
             }
         };
         html! {
-            <a href={preset.address()} title={(!is_described).then_some(preset.about)} aria-current={(current == Some(preset)).then_some("true")} {onclick}>
-                { preset.title }if is_described { <small>{ preset.about }</small> }
+            <a href={preset.address()} title={(!is_described).then_some(preset.claim)} aria-current={(current == Some(preset)).then_some("true")} {onclick}>
+                { preset.title }if is_described { <small>{ preset.claim }</small> }
             </a>
         }
+    };
+
+    let break_something = {
+        let choose = choose.clone();
+        let is_folded = *is_folded;
+        Callback::from(move |_| {
+            // On a phone, the drawer covers the map in which the fault is to be found.
+            if is_folded {
+                choose.dispatch(UiAction::Inspect(false));
+            }
+            lab.break_something();
+        })
     };
 
     let (featured, others) = PRESETS.split_at(if *is_folded { 0 } else { FEATURED });
@@ -49,7 +70,11 @@ pub(super) fn Presets(PresetsProps { is_folded }: &PresetsProps) -> Html {
         <nav class={classes!((!is_folded).then_some("sb-presets"))} aria-label="Things to try">
             if !is_folded { <b>{ "Try" }</b> }
             <>{ for featured.iter().map(|preset| link(preset, false)) }</>
-            <Menu {label} {class} face={html! { face }} is_wide=true>{ for others.iter().map(|preset| link(preset, true)) }</Menu>
+            <Menu {label} {class} face={html! { face }} is_wide=true>
+                if can_break && *is_folded { <MenuItem label={HIDDEN_FAULT} hint={HIDDEN_FAULT_HINT} onclick={break_something.clone()} /><hr /> }
+                <>{ for others.iter().map(|preset| link(preset, true)) }</>
+            </Menu>
+            if can_break && !is_folded { <button class="sb-more sb-break" title={HIDDEN_FAULT_HINT} onclick={break_something}>{ HIDDEN_FAULT }</button> }
         </nav>
     }
 }

@@ -45,14 +45,18 @@ impl Lab {
 
     pub(crate) fn next_moves(&self, snapshot: &Snapshot, ui: &Ui) -> Vec<Move> {
         let diagnosis = self.diagnosis(snapshot, &ui.partition);
+        let preset = self.untouched_preset(snapshot);
         self.with_evidence(snapshot, |evidence| {
-            moves::suggest(&snapshot.view, &diagnosis, evidence, &ui.subject(), self.is_live())
+            moves::suggest(&snapshot.view, &diagnosis, evidence, &ui.subject(), preset, self.is_live())
         })
     }
 
     /// Performs a suggested move, and plays what follows.
     pub(crate) fn make_move(&self, next: &Move) {
         next.actions.iter().for_each(|action| self.act_on_scene(action));
+        if let Some(deferred) = &next.deferred {
+            self.defer(deferred);
+        }
         if next.wait_ms > 0 {
             self.change(|state| state.playback.skip_to(state.backend.now().plus_ms(next.wait_ms)));
         }

@@ -53,6 +53,7 @@ impl Lab {
         }
 
         let result = self.0.state.borrow_mut().advance(elapsed_ms);
+        self.end_wait_if_due();
         let frame = self.read(|state| state.timeline.player.playhead.frame());
         if self.read(|state| state.is_animated() && state.redraws.fits_snapshot(&frame)) {
             self.0.state.borrow_mut().redraws.latest = Some(Rc::new(frame));
@@ -128,7 +129,7 @@ impl State {
 
     /// Returns the label that says how the time of `frame` relates to the cluster's.
     pub(super) fn pace_label(&self, frame: &Frame) -> Option<PaceLabel> {
-        let speed = self.playback.speed();
+        let speed = self.speed();
         Some(match self.course.as_ref().and_then(Course::take_pace) {
             Some(pace) => pace?.label(speed),
             None if self.is_delayed() => {
@@ -173,8 +174,12 @@ impl State {
         }
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
-        let is_hidden = |event: &Event| self.mode.secret().is_some_and(|mystery| mystery.hides(event));
-        self.timeline.player.advance(&mut self.backend, elapsed_ms, self.playback.speed(), &is_hidden);
+        if self.waiting.is_some() {
+            self.play_until_moment(elapsed_ms);
+        } else {
+            let is_hidden = |event: &Event| self.mode.secret().is_some_and(|mystery| mystery.hides(event));
+            self.timeline.player.advance(&mut self.backend, elapsed_ms, self.playback.speed(), &is_hidden);
+        }
         self.playback.follow_end(&mut self.backend);
         if self.mode.what_if().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
             self.playback.pause();

@@ -9,6 +9,7 @@ mod baseline;
 mod clip;
 mod commands;
 mod course;
+mod deferred;
 mod demonstration;
 mod diagnosis;
 mod directed;
@@ -41,7 +42,10 @@ use std::{cell::RefCell, rc::Rc};
 use bytes::Bytes;
 use lab_common::id::EventId;
 use lab_lessons::{Entry, Scene};
-use lab_picture::frame::{Frame, PaceLabel};
+use lab_picture::{
+    frame::{Frame, PaceLabel},
+    moves::Moment,
+};
 use lab_runtime::{
     machine::Time,
     trace::Event,
@@ -139,6 +143,8 @@ pub struct Snapshot {
     /// Descriptions of the requests, such as a produce, that the user has made while playback is paused. They take
     /// effect once simulated time advances.
     pub waits: Vec<String>,
+    /// The moment for which a suggested move is waiting.
+    pub(crate) awaited: Option<Moment>,
     /// The latest Kafka CLI tool command that the user typed in the page's console, with its output.
     pub typed: Option<Rc<TerminalCommand>>,
     /// Whether playback paused itself because the cluster was idle.
@@ -185,6 +191,7 @@ struct State {
     playback: Playback,
     timeline: Timeline,
     requests: Requests,
+    waiting: Option<deferred::Waiting>,
     baseline: BaselineCache,
     course: Option<Course>,
     pending_lesson: PendingLesson,
@@ -200,6 +207,7 @@ impl State {
             backend,
             playback: Playback::new(),
             requests: Requests::default(),
+            waiting: None,
             baseline: BaselineCache::default(),
             course: None,
             pending_lesson: PendingLesson::default(),
@@ -213,6 +221,7 @@ impl State {
     /// cluster state to render. In the "Find the fault" exercise, that state omits the hidden fault.
     fn update(&mut self) -> ClusterView {
         self.playback.stop_if_halted(&self.backend);
+        self.cancel_outdated_move();
         self.choose_film();
         self.timeline.update(&self.backend, |event| self.mode.secret().is_some_and(|mystery| mystery.hides(event)));
         let mut view = self.backend.view();
@@ -277,6 +286,7 @@ impl State {
             no_faults: self.backend.unavailable_reason(Ability::Faults),
             jumps: self.timeline.jumps(),
             waits: if playing { Vec::new() } else { self.requests.pending(now) },
+            awaited: self.waiting.as_ref().map(deferred::Waiting::moment),
             typed,
             idle: self.playback.is_idle(now),
             course,

@@ -2,15 +2,16 @@
 
 use std::cell::{Cell, RefCell, RefMut};
 
-use lab_runtime::machine::Time;
+use lab_picture::moves::Preset;
+use lab_runtime::{machine::Time, view::Action};
 
-use super::{Lab, autosave::Autosave, open::SEED, round::ReplayedRound, run_until::RunTarget};
+use super::{Lab, Snapshot, autosave::Autosave, open::SEED, round::ReplayedRound, run_until::RunTarget};
 use crate::{
     base::route::SANDBOX,
     state::{
         backend::{Backend, Scenario, Session, Sim},
         memory::run,
-        model::{preset::Preset, screen::Screen},
+        model::screen::Screen,
         settings::{Settings, less_motion},
         ui::Dock,
     },
@@ -51,10 +52,16 @@ impl Lab {
         self.0.workspace.borrow_mut()
     }
 
-    /// Returns the preset that the cluster runs, until an action may have changed what it does.
-    pub(crate) fn untouched_preset(&self) -> Option<&'static Preset> {
-        let has_acted = self.read(|state| state.backend.world().is_some_and(|world| !world.actions().is_empty()));
-        self.workspace().preset.filter(|_| !has_acted)
+    /// Returns the preset that the cluster runs, until an action or another setting may have changed what it does.
+    pub(crate) fn untouched_preset(&self, snapshot: &Snapshot) -> Option<&'static Preset> {
+        let is_harmless = |(_, action): &(Time, Action)| match action {
+            Action::Produce { .. } => true,
+            Action::Type { line } => lab_client::tool::is_inspection(line),
+            _ => false,
+        };
+        let is_untouched =
+            self.read(|state| state.backend.world().is_some_and(|it| it.actions().iter().all(is_harmless)));
+        self.workspace().preset.filter(|_| is_untouched && snapshot.baseline.is_none())
     }
 
     /// Lets `preset` open on its subject, and play. Opened by its address alone, a scenario stays paused for scripts.

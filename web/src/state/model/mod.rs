@@ -8,7 +8,6 @@ pub mod group;
 pub(crate) mod key;
 mod lifecycle;
 mod pending;
-pub(crate) mod preset;
 pub(crate) mod rack;
 pub(crate) mod reassign;
 pub mod record;

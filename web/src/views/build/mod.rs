@@ -6,6 +6,7 @@ mod part;
 mod processors;
 
 use gloo::timers::callback::Timeout;
+use lab_picture::moves::{PRESETS, Preset};
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
@@ -107,7 +108,7 @@ pub fn Builder(props: &BuilderProps) -> Html {
 }
 
 /// Returns the scenario text that the cluster builder opens with: the user's last draft, or else the running scenario,
-/// or else the `sandbox` preset.
+/// or else the scenario `sandbox`.
 fn opening_text(lab: &Lab) -> String {
     let edits = lab.workspace().draft.clone();
     let running = || lab.scenario().map(|text| built_in_text(&text).map_or(text, str::to_owned));
@@ -167,26 +168,31 @@ struct StartsProps {
     onpick: Change,
 }
 
-/// Renders a button for each preset scenario, which loads that preset into the cluster builder.
+/// Renders a button for each of the Sandbox's presets, which loads its scenario into the cluster builder.
 #[component]
 fn Starts(props: &StartsProps) -> Html {
-    let start = |(name, text): (&'static str, &'static str)| {
-        let (onpick, chosen) = (props.onpick.clone(), props.text == text);
-        let onclick = Callback::from(move |_: MouseEvent| onpick.emit(Box::new(move |draft| draft.write(text.into()))));
-        let mut title = name.replace('-', " ");
-        title[..1].make_ascii_uppercase();
-        html! { <button key={name} type="button" class="btn low" aria-pressed={chosen.to_string()} {onclick}>{ title }</button> }
+    let with_text = |preset: &'static Preset| {
+        let (_, text) = Scenario::built_in().iter().find(|(name, _)| *name == preset.built_in_name())?;
+        Some((preset, *text))
     };
-    // The description applies only to an unedited preset.
-    let is_start = Scenario::built_in().iter().any(|(_, text)| *text == props.text);
-    let about = props.text.lines().next().and_then(|line| line.strip_prefix("# ")).filter(|_| is_start);
+    let presets = || PRESETS.iter().filter_map(with_text);
+    let start = |(preset, text): (&'static Preset, &'static str)| {
+        let onpick = props.onpick.clone();
+        let onclick = Callback::from(move |_: MouseEvent| onpick.emit(Box::new(move |draft| draft.write(text.into()))));
+        html! { <button key={preset.name} type="button" class="btn low" aria-pressed={(props.text == text).to_string()} {onclick}>{ preset.title }</button> }
+    };
+
+    // A claim or a description applies only to an unedited scenario.
+    let claim = presets().find(|(_, text)| *text == props.text).map(|(preset, _)| preset.claim);
+    let is_built_in = Scenario::built_in().iter().any(|(_, text)| *text == props.text);
+    let description = props.text.lines().next().and_then(|line| line.strip_prefix("# ")).filter(|_| is_built_in);
     html! {
         <div class="begin">
             <div class="starts" role="group" aria-label="Start from">
                 <span class="small dim">{ "Start from" }</span>
-                { for Scenario::built_in().iter().copied().map(start) }
+                { for presets().map(start) }
             </div>
-            <p class="mid">{ about.unwrap_or("A custom cluster.") }</p>
+            <p class="mid">{ claim.or(description).unwrap_or("A custom cluster.") }</p>
         </div>
     }
 }

@@ -39,6 +39,8 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
     let choose = use_choose();
     let can_edit = use_controls().can_edit;
 
+    let waiting = snapshot.awaited.map(|moment| moment.waiting_text(&snapshot.view));
+
     let steps = narration.latest();
     let produced_at = snapshot.playhead.film.borrow().journey(snapshot.view.at).map(|(journey, _)| journey.at);
     let produced_at = produced_at.filter(|_| narration.aside == Some(Aside::Journey));
@@ -66,18 +68,17 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
                 else if steps.is_empty() { { for at_rest(&lab, snapshot, ui).into_iter().map(|text| html! { <p>{ text }</p> }) } }
                 <>{ for current.iter().map(|step| note(step, None, Some(&choose))) }</>
             </div>
-            if can_edit { <NextMoves moves={lab.next_moves(snapshot, ui)} is_paused={!snapshot.playing && !lab.is_live()} /> }
+            if can_edit { <NextMoves moves={lab.next_moves(snapshot, ui)} {waiting} is_paused={!snapshot.playing && !lab.is_live()} /> }
         </div>
     }
 }
 
 /// Returns up to two sentences for a cluster without a narrative, the main one last.
 fn at_rest(lab: &Lab, snapshot: &Snapshot, ui: &Ui) -> Vec<String> {
-    // A rerun with another setting may no longer do what its preset says.
-    let about = lab.untouched_preset().filter(|_| snapshot.baseline.is_none()).map(|preset| preset.about.to_owned());
+    let claim = lab.untouched_preset(snapshot).map(|preset| preset.claim.to_owned());
     let health = &lab.diagnosis(snapshot, &ui.partition).health;
     if health.level != Level::Healthy {
-        return about.into_iter().chain([format!("{}: {}.", health.symptom, health.cause)]).collect();
+        return claim.into_iter().chain([format!("{}: {}.", health.symptom, health.cause)]).collect();
     }
 
     let film = snapshot.playhead.film.borrow();
@@ -90,7 +91,7 @@ fn at_rest(lab: &Lab, snapshot: &Snapshot, ui: &Ui) -> Vec<String> {
 
     let partition = &ui.partition;
     let open = model::headlines(&snapshot.view).into_iter().find(|it| it.partition.name == *partition);
-    vec![about.unwrap_or_else(|| match open {
+    vec![claim.unwrap_or_else(|| match open {
         Some(open) => format!("Broker {} leads {partition}, so all its writes go there.", open.partition.leader),
         None => "A topic's partitions appear here once it is created.".to_owned(),
     })]
@@ -143,11 +144,13 @@ fn AllSteps(SentenceProps { snapshot, narration, .. }: &SentenceProps) -> Html {
 #[derive(Properties, PartialEq)]
 struct NextMovesProps {
     moves: Vec<Move>,
+    /// What the move that was pressed is waiting for.
+    waiting: Option<String>,
     is_paused: bool,
 }
 
 #[component]
-fn NextMoves(NextMovesProps { moves, is_paused }: &NextMovesProps) -> Html {
+fn NextMoves(NextMovesProps { moves, waiting, is_paused }: &NextMovesProps) -> Html {
     let lab = use_lab();
     let button = |(index, next): (usize, &Move)| {
         let lab = lab.clone();
@@ -162,8 +165,13 @@ fn NextMoves(NextMovesProps { moves, is_paused }: &NextMovesProps) -> Html {
 
     html! {
         <div class="mp-moves" role="group" aria-label="Next moves" tabindex="-1" data-holds-focus="">
-            { buttons }
-            if moves.is_empty() && *is_paused { <button class="ui-button is-primary" onclick={move |_| lab.play(true)}>{ "See what follows" }</button> }
+            if let Some(waiting) = waiting {
+                <p role="status">{ waiting }</p>
+                <button class="ui-button" aria-label="Cancel the move" onclick={move |_| lab.cancel_move()}>{ "Cancel" }</button>
+            } else {
+                { buttons }
+                if moves.is_empty() && *is_paused { <button class="ui-button is-primary" onclick={move |_| lab.play(true)}>{ "See what follows" }</button> }
+            }
         </div>
     }
 }

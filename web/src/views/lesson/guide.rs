@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use super::GuideProps;
 use crate::{
-    base::{hooks::use_is_phone, icon::Icon, pace},
+    base::{icon::Icon, pace},
     state::{
         context::{use_choose, use_lab},
         ui::{Dialog, UiAction},
@@ -16,15 +16,6 @@ pub(super) fn Overview(_: &GuideProps) -> Html {
     let lab = use_lab();
     let shared_at = lab.workspace().shared_at;
     let round = lab.workspace().round.clone();
-    let choose = use_choose();
-    let is_phone = use_is_phone();
-    let break_something = move |_| {
-        // On a phone, the drawer covers the map in which the fault is to be found.
-        if is_phone {
-            choose.dispatch(UiAction::Inspect(false));
-        }
-        lab.break_something();
-    };
     html! {
         <>
             if let Some(round) = &round {
@@ -40,10 +31,7 @@ pub(super) fn Overview(_: &GuideProps) -> Html {
                 <h2>{ "Your cluster" }</h2>
                 <p class="text">{ "Change the cluster while it runs, and rewind whenever you like." }</p>
             }
-            if round.is_none() {
-                <EditingTips />
-                <button class="btn low" onclick={break_something}>{ "Break something for me" }</button>
-            }
+            if round.is_none() { <EditingTips /> }
         </>
     }
 }

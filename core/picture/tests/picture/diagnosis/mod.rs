@@ -7,4 +7,5 @@ mod clients;
 mod groups;
 mod harms;
 mod moves;
+mod presets;
 mod servers;

@@ -32,7 +32,7 @@ impl Visit {
         if let Some(subject) = diagnosis.narratives.last().and_then(|it| it.subject.clone()) {
             self.subject = subject;
         }
-        suggest(&self.run.view, &diagnosis, self.run.evidence(), &self.subject, self.is_real)
+        suggest(&self.run.view, &diagnosis, self.run.evidence(), &self.subject, None, self.is_real)
     }
 
     fn labels(&mut self) -> String {
@@ -46,10 +46,7 @@ impl Visit {
         assert!(moves.len() <= 3 && chosen.label.len() <= 24, "{moves:?}");
         println!("{} ms, {}: {} of [{}]", self.run.view.at.as_ms(), self.run.line(), chosen.label, self.labels());
 
-        for action in &chosen.actions {
-            self.run.act(action);
-        }
-        self.run.wait(chosen.wait_ms);
+        self.run.make(chosen);
         self.pressed.push(chosen.label.clone());
 
         let mut before = self.labels();

@@ -3,6 +3,7 @@
 use lab_common::id::TopicPartition;
 use lab_picture::{
     diagnosis::{Diagnosis, Evidence, Health},
+    moves::{Moment, Move},
     narrative::Narratives,
 };
 use lab_runtime::{
@@ -64,6 +65,35 @@ impl Run {
     pub fn act(&mut self, action: &Action) {
         self.world.act(action).unwrap_or_else(|why| panic!("{action:?}: {why}"));
         self.narratives.note(self.world.now(), action);
+    }
+
+    /// Makes a move as the page does. Returns the time for which it waited, or `None` if its moment did not come.
+    pub fn make(&mut self, chosen: &Move) -> Option<u64> {
+        for action in &chosen.actions {
+            self.act(action);
+        }
+
+        let mut waited_ms = 0;
+        if let Some(deferred) = &chosen.deferred {
+            waited_ms = self.wait_for(deferred.moment)?;
+            for action in &deferred.actions {
+                self.act(action);
+            }
+        }
+        self.wait(chosen.wait_ms);
+        Some(waited_ms)
+    }
+
+    fn wait_for(&mut self, moment: Moment) -> Option<u64> {
+        let mut seen = None;
+        for waited_ms in (0..Moment::TIMEOUT_MS).step_by(Moment::CHECK_MS as usize) {
+            if seen != Some(self.events.len()) && moment.has_come(&self.world.view()) {
+                return Some(waited_ms);
+            }
+            seen = Some(self.events.len());
+            self.advance(Moment::CHECK_MS);
+        }
+        None
     }
 
     /// Views are costly, so one is taken each second only within the window over which a group's lag is judged.

@@ -11,6 +11,8 @@ use lab_lessons::{
     worked_designs::WorkedDesign,
 };
 
+use lab_picture::moves::{PRESETS, Preset};
+
 use crate::{
     base::route::{SANDBOX, design_address},
     pages::site::{
@@ -22,10 +24,7 @@ use crate::{
         lesson_address,
         reference::Article,
     },
-    state::{
-        challenge,
-        model::preset::{PRESETS, Preset},
-    },
+    state::challenge,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -290,10 +289,10 @@ fn challenge(listing: &challenge::Listing) -> Item {
 }
 
 fn preset(preset: &Preset) -> Item {
-    Item::new(Kind::Sandbox, preset.title, preset.about.into(), preset.address())
+    Item::new(Kind::Sandbox, preset.title, preset.claim.into(), preset.address())
         .with(Source::Term, [format!("Sandbox {}", preset.title).as_str()])
         .with(Source::Keyword, [preset.name, "sandbox preset"])
-        .with(Source::Context, [preset.about])
+        .with(Source::Context, [preset.claim])
 }
 
 fn charts() -> Item {

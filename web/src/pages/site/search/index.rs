@@ -246,7 +246,7 @@ mod tests {
     use wasm_bindgen_test::{console_log, wasm_bindgen_test as test};
 
     use super::*;
-    use crate::state::model::preset::PRESETS;
+    use lab_picture::moves::PRESETS;
 
     static INDEX: LazyLock<Index> = LazyLock::new(|| {
         let answers = answers::parse(include_str!("../../../../../lessons/asked.md")).unwrap();
