@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use lab_runtime::machine::Time;
 use lab_sim::{
     goal::{Evidence, Value},
     sim::{Scenario, Session, World},
@@ -27,6 +28,16 @@ pub struct Trial {
     variables: Variables,
     tasks: VecDeque<Task>,
     requirements: Vec<Requirement>,
+    /// The latest measurement for each requirement.
+    measurements: Vec<Measurement>,
+}
+
+#[derive(Clone, Default)]
+struct Measurement {
+    /// `None` until the variables that it needs are defined. What does not exist yet, such as a topic, counts as zero.
+    value: Option<i64>,
+    /// The time of its latest change since the run began.
+    changed_at: Option<Time>,
 }
 
 enum Task {
@@ -76,6 +87,7 @@ impl Trial {
             variables,
             tasks: exercise.phases.iter().flat_map(tasks).collect(),
             requirements: exercise.requirements.clone(),
+            measurements: vec![Measurement::default(); exercise.requirements.len()],
         })
     }
 
@@ -102,7 +114,28 @@ impl Trial {
             }
             None => return self.report().map(Some),
         }
+        self.measure();
         Ok(None)
+    }
+
+    /// Returns the time by which the requirement at `index` had reached its measured value. If that never changed, as when
+    /// the awaited event did not happen, only the end of the run decides.
+    pub fn decided_at(&self, index: usize) -> Time {
+        self.measurements.get(index).and_then(|it| it.changed_at).unwrap_or(self.world.now())
+    }
+
+    fn measure(&mut self) {
+        let now = self.world.now();
+        for index in 0..self.requirements.len() {
+            let value = self.evaluate(&self.requirements[index].value, &self.variables);
+            let value = value.ok().map(|value| value.as_int().unwrap_or(0));
+
+            let measurement = &mut self.measurements[index];
+            if value != measurement.value && now > Time::ZERO {
+                measurement.changed_at = Some(now);
+            }
+            measurement.value = value;
+        }
     }
 
     fn report(&self) -> Result<Report, String> {

@@ -104,3 +104,22 @@ fn every_topic_of_a_reference_design_needs_two_in_sync_replicas() {
         }
     }
 }
+
+#[test]
+fn a_failed_requirement_is_decided_at_its_cause() {
+    let (_, exercise) = exercises().into_iter().find(|(name, _)| *name == "notifications").unwrap();
+    let mut trial = Trial::new(&exercise, &[1, 2, 0, 1, 2, 0, 0], exercise.seed).unwrap();
+    let report = std::iter::repeat_with(|| trial.advance().unwrap()).flatten().next().unwrap();
+    let decided_ms = |measure: &str| {
+        let index = exercise.requirements.iter().position(|it| it.measure == measure).unwrap();
+        assert!(!report.verdicts[index].has_held, "{measure}");
+        trial.decided_at(index).as_ms()
+    };
+
+    // The code is produced at 6 s, the senders restart at 11 s, and the leader crashes at 20 s.
+    assert!((8000..19_000).contains(&decided_ms("Time until the provider had the code")));
+    assert_eq!(decided_ms("Messages sent in time"), 19_000);
+    assert!((11_000..30_000).contains(&decided_ms("Messages sent twice")));
+    assert!((20_000..26_000).contains(&decided_ms("Acknowledged records lost")));
+    assert_eq!(decided_ms("Records in the dead-letter topic"), report.session.cursor.as_ms());
+}

@@ -41,13 +41,22 @@ async fn a_design_is_judged_by_its_run_and_survives_a_reload() {
     assert!(page.text(".sd-cause").await.starts_with("On the shared topic"));
     assert_eq!(page.axe_violations_in_both_themes().await, NONE);
 
+    page.find("link", "Open this run in the Sandbox").await.focus().await;
+    page.press("Enter").await;
+    page.find("note", "Failed requirement").await;
+    page.wait_until_idle().await;
+    let seconds = page.eval("lab.view().at / 1e6").await.as_f64().expect("a time");
+    let expected = format!("Requirement 1 failed at {seconds:.1} s: The login code is sent within 2 s.");
+    assert!(seconds < 19.0 && page.text(".sd-failure").await.starts_with(&expected), "{expected}");
+    page.eval("history.back()").await;
+
     page.press_button("Change the design").await;
     page.choose("radio", "Have their own topic and sender").await;
     run(&page, "6 of 6 requirements held").await;
     assert_eq!(page.text(".sd-cause").await, "");
 
     page.reload().await;
-    page.find("form", "Your design").await;
+    page.find("heading", "6 of 6 requirements held").await;
     assert_eq!(page.eval(SELECTED).await, json!(REFERENCE.map(|(_, label)| label)));
 
     let outdated = json!({ "Partitions": "3", "Login codes": "An option that was removed" }).to_string();

@@ -37,8 +37,11 @@ pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -
     use_effect_with((exercise.clone(), (*selected).clone()), move |(exercise, selected)| {
         selection::save(name, exercise, selected);
     });
-    let (is_running, run_count) = (use_state(|| false), use_state(|| 0));
     let design: Vec<usize> = selected.values().copied().collect();
+    // A run is deterministic, so repeating it restores the result that a reload has dropped.
+    let is_running =
+        use_state(|| selection::was_run(name, &design) && LAST_RUNS.with_borrow(|runs| runs.get(name).is_none()));
+    let run_count = use_state(|| 0);
     let onsubmit = {
         let is_running = is_running.setter();
         move |event: SubmitEvent| {
@@ -50,6 +53,7 @@ pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -
         let (design, is_running, run_count) = (design.clone(), is_running.setter(), run_count.clone());
         move |result: Result<Report, String>| {
             LAST_RUNS.with_borrow_mut(|runs| runs.insert(name, (design.clone(), result.map(Rc::new))));
+            selection::save_run(name, &design);
             run_count.set(*run_count + 1);
             is_running.set(false);
         }

@@ -1,5 +1,6 @@
 //! The system-design exercises of interview practice: the list of them, and the page of one.
 
+mod failure;
 mod form;
 mod report;
 mod run;
@@ -11,6 +12,7 @@ use lab_lessons::design::{Exercise, Listing, listings};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
+pub(crate) use self::failure::FailedRequirement;
 use crate::{
     base::{hooks::use_heading, icon::Glyph, route::design_address},
     state::library,

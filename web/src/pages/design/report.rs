@@ -6,6 +6,7 @@ use lab_lessons::design::{Choice, Exercise, Report, Requirement, Verdict};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
+use super::failure;
 use crate::{base::icon::Glyph, views::widgets::text::filled};
 
 #[derive(Properties, PartialEq)]
@@ -40,9 +41,7 @@ pub(super) fn Results(ResultsProps { exercise, result, is_stale, run_count, on_c
         <section ref={section} class="ui-card iv-card sd-results" aria-label="Result">
             <header>
                 <h2 ref={heading} tabindex="-1">{ title }</h2>
-                if let Ok(report) = result {
-                    <a class="ui-button" href={format!("#s={}", report.session.to_link())}><Glyph name="play" />{ "Open this run in the Sandbox" }</a>
-                }
+                if let Ok(report) = result { { sandbox_link(exercise, report) } }
             </header>
             if *is_stale { <p class="iv-change">{ "You have changed the design since this run. Run it again to update the result." }</p> }
             { match result {
@@ -52,6 +51,15 @@ pub(super) fn Results(ResultsProps { exercise, result, is_stale, run_count, on_c
             <footer class="iv-footer"><button class="ui-button" onclick={on_change.reform(drop)}>{ "Change the design" }</button></footer>
         </section>
     }
+}
+
+fn sandbox_link(exercise: &Rc<Exercise>, report: &Rc<Report>) -> Html {
+    let address = format!("s={}", report.session.to_link());
+    let href = format!("#{address}");
+    let exercise = Rc::clone(exercise);
+    let report = Rc::clone(report);
+    let onclick = move |_| failure::remember(&address, &exercise, &report);
+    html! { <a class="ui-button" {href} {onclick}><Glyph name="play" />{ "Open this run in the Sandbox" }</a> }
 }
 
 fn row((requirement, verdict): (&Requirement, &Verdict)) -> Html {

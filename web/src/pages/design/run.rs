@@ -6,6 +6,7 @@ use gloo::timers::callback::Interval;
 use lab_lessons::design::{Exercise, Phase, Report, Trial};
 use yew::prelude::*;
 
+use super::failure;
 use crate::views::widgets::text::filled;
 
 /// The wall-clock time, in milliseconds, for which the page simulates the learner's system design without a break. The
@@ -57,9 +58,15 @@ pub(super) fn Run(RunProps { exercise, design, on_end }: &RunProps) -> Html {
 fn advance(trial: &mut Trial) -> Result<Option<Report>, String> {
     let deadline = js_sys::Date::now() + BUDGET_MS;
     loop {
-        let report = trial.advance()?;
-        if report.is_some() || js_sys::Date::now() >= deadline {
-            return Ok(report);
+        if let Some(mut report) = trial.advance()? {
+            // The Sandbox opens the run where it went wrong.
+            if let Some(index) = failure::first(&report) {
+                report.session.cursor = trial.decided_at(index);
+            }
+            return Ok(Some(report));
+        }
+        if js_sys::Date::now() >= deadline {
+            return Ok(None);
         }
     }
 }

@@ -36,6 +36,20 @@ pub(super) fn save(name: &str, exercise: &Exercise, selection: &Selection) {
     Storage::Session.set(&key(name), to_json(&labels));
 }
 
+/// Notes that `design` has been run, as the indexes of its options.
+pub(super) fn save_run(name: &str, design: &[usize]) {
+    Storage::Session.set(&run_key(name), format!("{design:?}"));
+}
+
+/// Whether `design` is the one that was run last in this tab.
+pub(super) fn was_run(name: &str, design: &[usize]) -> bool {
+    Storage::Session.get(&run_key(name)) == Some(format!("{design:?}"))
+}
+
+fn run_key(name: &str) -> String {
+    format!("kafka-lab.design-result {name}")
+}
+
 fn key(name: &str) -> String {
     format!("kafka-lab.design {name}")
 }
