@@ -106,6 +106,7 @@ async fn the_starter_fails_and_a_right_program_is_recorded() {
     // A reload discards the round, so its address leads back to the challenge.
     page.press_button("Inspect").await;
     load_code(&page, RIGHT).await;
+    assert_eq!(page.text(".vd-headline").await, headline, "the verdict survives");
     let result = run(&page).await;
     assert!(result.contains("rounds passed"), "{result}");
     assert!(page.text(".ch-actions .is-primary").await.starts_with("Next"));

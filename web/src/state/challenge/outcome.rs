@@ -1,4 +1,5 @@
-//! The latest result of each challenge. It stays in memory while the learner visits the Sandbox or a lesson.
+//! The latest result of each challenge. It stays in memory while the learner visits the Sandbox or a lesson, and the newest
+//! of all also survives a reload.
 
 use std::{
     cell::{Cell, RefCell},
@@ -8,18 +9,25 @@ use std::{
 use lab_common::sorted::SortedMap;
 use lab_grader::report::{Report, RoundReport, Verdict, Violation};
 
-use super::{explanation::Explanation, listing};
-use crate::state::{backend::Session, memory::Memory};
+use super::{explanation::Explanation, listing, report};
+use crate::{
+    base::{lenient::to_json, storage::Storage},
+    state::{backend::Session, memory::Memory},
+};
 
 /// The key of a report that belongs to no challenge, such as one of `kafka-lab chaos`.
 pub(crate) const OTHER: &str = "";
 
+const STORED: &str = "kafka-lab.verdict";
+/// A larger report would take the space of the Sandbox's runs in session storage.
+const MAX_STORED_BYTES: usize = 1_000_000;
+
 thread_local! {
-    static LATEST: RefCell<SortedMap<String, Rc<Outcome>>> = const { RefCell::new(SortedMap::new()) };
+    static LATEST: RefCell<SortedMap<String, Rc<Outcome>>> = RefCell::new(Outcome::restore().unwrap_or_default());
 }
 
 pub(crate) enum Origin {
-    /// A run in this tab, with the session of each round that ran.
+    /// A run in this tab, with the session of each round that ran. A reload drops the sessions.
     Browser(Vec<Option<Session>>),
     /// A report file with this name.
     File(String),
@@ -66,13 +74,42 @@ impl Outcome {
         if listing.is_some() && report.complete && report.verdict == Verdict::Passed {
             Memory::solved(key);
         }
+
+        let outcome = Self::new(report, origin, Self::latest(key).map_or(1, |previous| previous.number + 1));
+        if listing.is_some() {
+            outcome.store();
+        }
+        LATEST.with_borrow_mut(|latest| latest.insert(key.into(), Rc::new(outcome)));
+        listing.map_or_else(|| "#report".into(), super::Listing::address)
+    }
+
+    fn new(report: Report, origin: Origin, number: usize) -> Self {
         let rounds = &report.rounds;
         let worst = rounds.iter().position(|round| round.verdict == report.verdict && round.verdict != Verdict::Passed);
         let selection = Selection { round: worst.unwrap_or(0), ..Selection::default() };
-        let number = Self::latest(key).map_or(1, |previous| previous.number + 1);
-        let outcome = Self { report, origin, number, selection: selection.into(), is_shown: true.into() };
-        LATEST.with_borrow_mut(|latest| latest.insert(key.into(), Rc::new(outcome)));
-        listing.map_or_else(|| "#report".into(), super::Listing::address)
+        Self { report, origin, number, selection: selection.into(), is_shown: true.into() }
+    }
+
+    /// Stores three lines: the number, the report, and the name of its file if it has one.
+    fn store(&self) {
+        let file = if let Origin::File(name) = &self.origin { name } else { "" };
+        let text = format!("{}\n{}\n{file}", self.number, to_json(&self.report));
+        if text.len() <= MAX_STORED_BYTES {
+            Storage::Session.set(STORED, text)
+        } else {
+            Storage::Session.remove(STORED)
+        }
+    }
+
+    /// Returns the stored outcome under the name of its challenge.
+    fn restore() -> Option<SortedMap<String, Rc<Self>>> {
+        let text = Storage::Session.get(STORED)?;
+        let (number, rest) = text.split_once('\n')?;
+        let (json, file) = rest.split_once('\n')?;
+
+        let origin = if file.is_empty() { Origin::Browser(Vec::new()) } else { Origin::File(file.into()) };
+        let outcome = Self::new(report::parse(json).ok()?, origin, number.parse().ok()?);
+        Some(SortedMap::from([(outcome.report.challenge.clone(), Rc::new(outcome))]))
     }
 
     pub(crate) fn round(&self) -> &RoundReport {

@@ -26,7 +26,7 @@ impl Lab {
         let sandbox = || Self::new(Backend::Sim(Box::new(Sim::sandbox(SEED).expect("the default scenario exists"))));
         let outcome = Outcome::latest(challenge);
         let Some((outcome, session)) = outcome.as_ref().and_then(|outcome| Some((outcome, outcome.session()?))) else {
-            // A run does not survive a reload.
+            // A round's session does not survive a reload.
             let _ = gloo::utils::window().location().replace(&back);
             return (sandbox(), None);
         };
