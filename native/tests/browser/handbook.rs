@@ -63,6 +63,10 @@ async fn a_page_shows_defaults_and_leads_to_its_model_answers() {
     assert!(row.contains("30 s"), "{row}");
     assert_eq!(page.axe_violations_in_both_themes().await, NONE);
 
+    page.eval("scrollTo(0, 1200)").await;
+    page.reload().await;
+    page.until("the same place", "scrollY", |y| y == 1200).await;
+
     let answer = answers::get("Q043").unwrap();
     follow(&page, &answer.question).await;
     page.find("heading", "Key points").await;

@@ -8,6 +8,7 @@ mod module;
 mod overview;
 mod pages;
 mod real_cluster;
+mod scroll;
 mod sheet;
 
 use lab_lessons::{course, coverage, error_pages::ErrorPage, handbook::slug};
@@ -118,6 +119,7 @@ pub(super) struct HandbookProps {
 #[component]
 pub(super) fn Handbook(props: &HandbookProps) -> Html {
     let (name, target) = props.place.split_once('/').unwrap_or((&props.place, ""));
+    let content = scroll::use_kept_scroll(&props.place);
     let named = Place::named(name);
     let is_unknown = named.is_none();
     let place = named.unwrap_or(Place::Overview);
@@ -133,7 +135,7 @@ pub(super) fn Handbook(props: &HandbookProps) -> Html {
             </nav>
             // The key remounts the sheet for each address. This resets the scroll position and the filter, which could
             // hide a linked entry.
-            <main class="ui-card hb-sheet"><div key={props.place.clone()}>{ sheet(&place, target, is_unknown) }</div></main>
+            <main class="ui-card hb-sheet" ref={content}><div key={props.place.clone()}>{ sheet(&place, target, is_unknown) }</div></main>
         </div>
     }
 }
