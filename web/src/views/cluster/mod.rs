@@ -78,7 +78,11 @@ use crate::{
         directed::NARROW_PX,
         motion::{Layer, Routing, use_focus, use_revision, with_frames_in_flight},
         scene::SceneView,
-        widgets::{group::use_groups, health::HealthLine, mirror::WholeMirror},
+        widgets::{
+            group::{highlighted_first, use_groups},
+            health::HealthLine,
+            mirror::WholeMirror,
+        },
     },
 };
 
@@ -206,6 +210,7 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
     let film = snapshot.playhead.film.borrow();
     let headlines = model::headlines(view);
     let groups = use_groups(snapshot);
+    let groups = highlighted_first(groups, view, &props.highlights);
 
     let brokers: Vec<NodeId> = model::brokers(view).map(|(node, _)| node.id).collect();
     let open = headlines.iter().find(|it| it.partition.name == props.partition);

@@ -2,7 +2,12 @@
 
 use std::rc::Rc;
 
-use lab_runtime::{metrics::LagStatus, view::GroupType};
+use lab_lessons::Part;
+use lab_picture::Order;
+use lab_runtime::{
+    metrics::LagStatus,
+    view::{ClusterView, GroupType},
+};
 use yew::prelude::*;
 
 use crate::state::{
@@ -68,6 +73,14 @@ pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
     } else {
         lab.judge_lag(&mut groups, &snapshot.view);
     }
+    groups
+}
+
+/// Puts the groups of highlighted consumers first, because only the first few groups are in view without scrolling.
+pub(crate) fn highlighted_first(mut groups: Vec<Group>, view: &ClusterView, highlights: &[Part]) -> Vec<Group> {
+    let is_lit = |name: &str| highlights.iter().any(|it| it.kind == "consumer" && it.name.as_deref() == Some(name));
+    groups
+        .order_by_key(|group| !view.consumers().any(|it| it.group_id.as_ref() == Some(&group.id) && is_lit(&it.name)));
     groups
 }
 
