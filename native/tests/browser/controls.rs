@@ -91,6 +91,13 @@ async fn the_drawer_and_the_explanation_leave_the_picture_its_height() {
     }
     assert!(page.is_fully_visible(".lesson h2").await);
 
+    // Escape closes only the explanation, and so does a press elsewhere.
+    assert_eq!(page.text(".ui-why").await, "");
+    page.click_button("Why?").await;
+    assert_ne!(page.text(".ui-why").await, "");
+    page.press("Escape").await;
+    assert_eq!(page.text(".ui-why").await, "");
+
     // Escape closes only the menu.
     page.press_button("More actions for broker 1").await;
     assert_eq!(page.eval(OPEN_MENUS).await, 1);

@@ -53,7 +53,7 @@ async fn a_failover_moves_the_crown_and_nothing_else_shifts() {
         document.querySelector('.mo-flight.is-crown')?.getBoundingClientRect().x, \
         document.querySelector('[aria-label=Time]').value, document.querySelector('.cl-picture').innerText]"
     );
-    let seen = watch(&page, 14, &look).await;
+    let seen = watch(&page, 18, &look).await;
     assert_eq!(seen.iter().map(|frame| &frame[0]).find(|places| **places != before), None, "{before}");
     let mut paces: Vec<&Value> = seen.iter().map(|frame| &frame[1]).collect();
     paces.dedup();
@@ -71,6 +71,22 @@ async fn a_failover_moves_the_crown_and_nothing_else_shifts() {
     page.find("button", "Play").await;
     assert_eq!(&page.eval(&look).await, crowned[2]);
     assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_new_members_first_request_travels_before_the_map_has_rendered() {
+    let Some(server) = Server::serve() else { return };
+    let page = open(&server, "sandbox").await;
+
+    // By a clock that races, Yew puts off its rendering, so the next animation frames come first.
+    let press = "(async () => { const now = Date.now; let late = 0; Date.now = () => now() + (late += 20); \
+        document.querySelector('[data-press=\"Add consumer\"]').click(); \
+        for (let i = 0; i < 20; i++) await null; \
+        Date.now = now; await Promise.all([clock.step(100), clock.step(100)]); })()";
+    page.eval(press).await;
+    let ways = watch(&page, 1, "document.querySelector('.mo-flight[title^=\"From consumer C\"]')?.title").await;
+    assert_eq!(ways.len(), 1, "{ways:?}");
     page.close().await;
 }
 
@@ -193,6 +209,9 @@ async fn every_button_takes_the_mouse_in_each_selection_and_incident() {
     for incident in lab_lessons::course_entries().iter().filter(|lesson| lesson.boss) {
         page.goto(&server.url(&format!("/#lesson={}", incident.name))).await;
         page.wait_until_idle().await;
+        if incident.name == "incident-offsets" {
+            assert!(page.is_fully_visible("[data-part='consumer:D']").await, "the report's subject is in view");
+        }
         assert_eq!(page.eval(COVERED).await, json!([]), "{}", incident.name);
     }
     page.close().await;
@@ -219,7 +238,7 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
     let produce = "echo tea | \"$0\" produce orders --bootstrap \"$1\"";
     let mut shell = std::process::Command::new("sh");
     shell.args(["-c", produce]).arg(binary()).args(&cluster.bootstrap);
-    // A busy machine may draw no frame during one hop, and the map follows only some records.
+    // A busy machine may draw no frame during one hop, and the map follows only a record that comes after a pause.
     let ways = [format!("From a client to broker {leader}"), format!("From broker {leader} to broker")];
     for records in 1.. {
         assert!(shell.status().expect("sh runs").success());
@@ -232,9 +251,17 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
             break;
         }
         assert!(records < 20, "{seen}");
+        tokio::time::sleep(std::time::Duration::from_millis(2500)).await;
     }
 
+    page.eval(
+        "const line = document.querySelector('[aria-label=\"Cluster health\"]'); \
+        new MutationObserver(() => seen.add(line.innerText)).observe(line, { subtree: true, childList: true, characterData: true })",
+    )
+    .await;
     page.press_button(&format!("Kill broker {leader}")).await;
+    let is_acknowledged = format!("seen.has('Sent to the cluster: kill {leader}.')");
+    page.until("the acknowledgement", &is_acknowledged, |is_seen| is_seen == true).await;
     page.until("the crown", "seen.has('crown')", |is_seen| is_seen == true).await;
     page.until("the narrative's end", "document.querySelector('.mp-strip').innerText", |it| {
         it.to_string().contains("took over")

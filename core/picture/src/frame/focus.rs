@@ -3,7 +3,7 @@
 use lab_common::id::TopicPartition;
 
 use crate::{
-    Scene,
+    Scene, Subject,
     activity::{Channel, Transfer, is_drawn},
 };
 
@@ -28,6 +28,27 @@ impl Focus {
         };
         let has_one_partition = !matches!(scene, Scene::Gate | Scene::Transaction);
         Self { channels: Some(channels), partitions: has_one_partition.then(|| vec![partition.clone()]) }
+    }
+
+    /// Returns the focus of the whole map once it has turned to `subject`, whatever its subject was before.
+    pub fn turned_to(&self, subject: &Subject) -> Self {
+        use Channel::{
+            Acknowledge, Commit, EndTransaction, External, FromController, Handover, Marker, Membership, Quorum, Read,
+            Replicate, ToController, Write,
+        };
+        let (own, partitions): (&[Channel], _) = match subject {
+            Subject::Partition(partition) => (
+                &[Write, Acknowledge, Replicate, EndTransaction, Marker, Handover, Read, External],
+                Some(vec![partition.clone()]),
+            ),
+            // The map knows the group's partitions, and reports them long before one is read by a new owner.
+            Subject::Group(_) => (&[Membership, Commit, Handover, Read, External], self.partitions.clone()),
+            Subject::Quorum => (&[], self.partitions.clone()),
+        };
+
+        let mut channels = [own, &[Quorum, FromController]].concat();
+        channels.extend(self.has_channel(ToController).then_some(ToController));
+        Self { channels: Some(channels), partitions }
     }
 
     pub fn includes(&self, transfer: &Transfer) -> bool {

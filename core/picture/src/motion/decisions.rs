@@ -45,6 +45,8 @@ impl Film {
     pub(super) fn send_decisive(&mut self, transfer: Transfer, ms: f64) {
         self.note_decision();
         if self.has_budget() {
+            // Its arrival may add the next step to the narrative.
+            let ms = ms.max(self.reading.until - self.departure());
             self.decisions.spent_ms += self.send(transfer, ms);
             self.following.rest(self.screen() + ms);
         }
@@ -102,7 +104,7 @@ impl Film {
         self.decisions.latest_at = self.now;
     }
 
-    fn has_budget(&self) -> bool {
+    pub(super) fn has_budget(&self) -> bool {
         self.decisions.spent_ms < BUDGET_MS && self.can_hold()
     }
 }

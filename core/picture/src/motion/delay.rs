@@ -31,6 +31,8 @@ pub struct Delay {
     observed: VecDeque<Event>,
     /// The time of the latest report whose assignments the film has observed.
     assigned_at: Time,
+    /// The time of the latest action among the events that arrived since the film was last advanced.
+    acted_at: Option<Time>,
     screen: f64,
 }
 
@@ -45,6 +47,9 @@ impl Delay {
     }
 
     pub fn add_events(&mut self, events: Vec<Event>) {
+        let acted_at = events.iter().filter(|event| event.kind.is_action()).map(|event| event.at).max();
+        self.acted_at = self.acted_at.max(acted_at);
+
         self.waiting.extend(events.into_iter().map(with_transit));
         // Within one instant, a node sends after it has done everything else.
         self.waiting.order_by_key(|event| (event.at, matches!(event.kind, EventKind::Sent(_))));
@@ -55,6 +60,11 @@ impl Delay {
         self.screen = self.screen.max(now.as_ms().saturating_sub(USUAL_DELAY_MS) as f64);
         // Nothing travels before the first report, because there is no view to draw it on.
         film.now = film.now.max(self.reports.front().map_or(Time::ZERO, |report| report.at));
+
+        // An action may also come from the command line or another tab.
+        if let Some(acted_at) = self.acted_at.take() {
+            film.catch_up(acted_at);
+        }
 
         // Any event may hold the clock, so each is observed only when it is due.
         let mut due = 0;

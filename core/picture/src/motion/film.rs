@@ -6,7 +6,9 @@ use lab_runtime::{
     view::ClusterView,
 };
 
-use super::{decisions::Decisions, delay::MAX_HELD_MS, following::Following, journey::Journeys, waits::Waits};
+use super::{
+    decisions::Decisions, delay::MAX_HELD_MS, following::Following, journey::Journeys, reading::Reading, waits::Waits,
+};
 use crate::{
     activity::{Activity, Channel, Content, Effects, History, Shift, Transfer},
     frame::{Clock, Flight, Focus, Frame, HOP_MS, LONG_HOP_MS, Pace, Schedule},
@@ -31,6 +33,8 @@ pub struct Film {
     pub(super) schedule: Schedule,
     /// The time of the event that is being observed.
     pub(super) now: Time,
+    /// The time of the latest action. On a real cluster, it can be ahead of `now`.
+    pub(super) acted_at: Time,
     /// The screen time until which the clock stands still for a crown or a wire. Frames leave afterwards.
     stands_until: f64,
 
@@ -38,6 +42,7 @@ pub struct Film {
     pub(super) journeys: Journeys,
     pub(super) following: Following,
     pub(super) waits: Waits,
+    pub(super) reading: Reading,
 }
 
 impl Film {
@@ -50,11 +55,13 @@ impl Film {
             activity: Activity::default(),
             schedule: Schedule::new(Clock::new(Time::ZERO, rate)),
             now: Time::ZERO,
+            acted_at: Time::ZERO,
             stands_until: 0.0,
             decisions: Decisions::default(),
             journeys: Journeys::default(),
             following: Following::default(),
             waits: Waits::default(),
+            reading: Reading::default(),
         }
     }
 
@@ -77,16 +84,21 @@ impl Film {
     /// Adds the cluster's next event, which may be a background event.
     pub fn observe(&mut self, event: &Event) {
         // A real cluster's event can reach the page after its instant has been shown, and nothing may travel for it then.
-        let is_in_time = event.at >= self.now;
+        // Nor may an event before an action keep the picture from getting there.
+        let is_in_time = event.at >= self.now.max(self.acted_at);
         self.now = self.now.max(event.at);
         let Effects { transfers, shifts } = self.activity.observe(event);
 
+        if event.kind.is_action() {
+            self.acted_at = self.acted_at.max(event.at);
+        }
         if event.kind.is_action() || event.kind == EventKind::Stopped {
             self.interrupt();
         }
         self.observe_waits(event);
         self.observe_journey(event);
         self.following.observe(event);
+        self.reading.observe(event);
 
         for shift in shifts.into_iter().filter(|_| is_in_time) {
             self.show_shift(event, shift);
@@ -123,9 +135,17 @@ impl Film {
         self.schedule.cancel_flights(self.now);
         self.schedule.clock.release(self.now);
         self.decisions = Decisions::default();
+        self.reading.until = 0.0;
         self.journeys.forget_after(self.now);
         self.following.rest(self.screen());
         self.plan_waits();
+    }
+
+    /// Drops the holds by which the picture of a real cluster is behind, and adds none before the action at `acted_at`.
+    pub(super) fn catch_up(&mut self, acted_at: Time) {
+        self.acted_at = self.acted_at.max(acted_at);
+        self.schedule = Schedule::new(Clock::new(Time::ZERO, 1));
+        self.stands_until = 0.0;
     }
 
     /// Returns the screen time of the event that is being observed.
@@ -142,7 +162,7 @@ impl Film {
         self.held_ms() + LONG_HOP_MS <= MAX_HELD_MS
     }
 
-    fn departure(&self) -> f64 {
+    pub(super) fn departure(&self) -> f64 {
         self.screen().max(self.stands_until)
     }
 
@@ -168,7 +188,7 @@ impl Film {
         self.hold(self.now, self.stands_until)
     }
 
-    fn hold(&mut self, time: Time, screen: f64) -> f64 {
+    pub(super) fn hold(&mut self, time: Time, screen: f64) -> f64 {
         let added_ms = self.schedule.clock.hold(self.now, time.max(Time(self.now.0 + 1)), screen);
         self.plan_waits();
         added_ms

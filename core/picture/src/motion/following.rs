@@ -1,6 +1,7 @@
 //! Follows one routine record at a time from its producer to its consumers.
 //!
-//! Each hop holds the clock. Afterwards the cluster runs freely for as long again, so that it still gets somewhere.
+//! Each hop holds the clock. Afterwards the cluster runs freely for as long again, so that it still gets somewhere. A
+//! real cluster does not wait, so there only a lone record is followed: a stream would keep the picture seconds behind.
 
 use lab_common::{
     id::{NodeId, TopicPartition},
@@ -13,7 +14,7 @@ use lab_runtime::{
 
 use super::{Film, Source};
 use crate::{
-    activity::{Channel, Content, Shift, Transfer},
+    activity::{Channel, Content, Shift, Transfer, is_drawn},
     frame::{HOP_MS, LONG_HOP_MS},
 };
 
@@ -34,6 +35,8 @@ pub(super) struct Following {
     /// The screen time of the latest transfer that was followed without a record.
     single_at: f64,
     written_at: Time,
+    /// The time of the latest append to any partition, also outside the focus.
+    appended_at: Time,
     /// The time after which the next record introduces the map, and that record's hops.
     introduces_after: Option<Time>,
     introduction: Vec<Transfer>,
@@ -59,6 +62,10 @@ impl Following {
     }
 
     pub fn observe(&mut self, event: &Event) {
+        if matches!(&event.kind, EventKind::Appended { partition, as_leader: true, .. } if is_drawn(partition)) {
+            self.appended_at = event.at;
+        }
+
         if let EventKind::Appended { partition, base_offset, last_offset, as_leader: true, .. } = &event.kind
             && let Some(Followed { request, offset: offset @ None, .. }) = &mut self.record
             && (request.receiver, request.partition.as_ref()) == (event.node, Some(partition))
@@ -125,14 +132,16 @@ impl Film {
 
         let screen = self.screen();
         let mut ms = if transfer.channel == Channel::Replicate { HOP_MS } else { CLIENT_HOP_MS };
+        let is_real = self.source == Source::Real;
         let following = &mut self.following;
         if transfer.channel == Channel::Write {
             let is_expected =
                 transfer.partition.clone().is_some_and(|it| following.expected.remove(&(transfer.sender, it)));
-            let is_sparse = self.now.ms_since(following.written_at) >= SPARSE_MS;
+            let previous_at = if is_real { following.appended_at } else { following.written_at };
+            let is_sparse = self.now.ms_since(previous_at) >= SPARSE_MS;
             following.written_at = self.now;
             let is_introduction = following.introduces_after.take_if(|after| *after < self.now).is_some();
-            if !is_expected && !is_introduction && !is_sparse && screen < following.rests_until {
+            if !is_expected && !is_introduction && !is_sparse && (is_real || screen < following.rests_until) {
                 return;
             }
             let clients = vec![transfer.sender];
@@ -144,7 +153,7 @@ impl Film {
                 hops: SortedSet::new(),
             });
         } else if !following.record.as_mut().is_some_and(|record| record.try_add(&transfer)) {
-            if screen >= following.rests_until.max(following.single_at) + PATIENCE_MS {
+            if !is_real && screen >= following.rests_until.max(following.single_at) + PATIENCE_MS {
                 following.single_at = screen;
                 self.send(transfer, ms);
             }

@@ -243,14 +243,15 @@ impl Journeys {
 impl Film {
     /// Adds an action of the user's, before its events. If it produces a record, the film follows that from now on.
     pub fn note(&mut self, at: Time, action: &Action) {
-        match (self.source, action) {
-            // The picture is still before the action, and must hurry to get there.
-            (Source::Real, _) => self.interrupt(),
-            (_, Action::Produce { .. }) => {
-                self.now = self.now.max(at);
+        if self.source == Source::Real {
+            self.catch_up(at);
+        } else {
+            self.now = self.now.max(at);
+            self.acted_at = at;
+            // Other actions interrupt the film by their events, but some have none, and must not wait for a reader.
+            if matches!(action, Action::Produce { .. }) || self.screen() < self.reading.until {
                 self.interrupt();
             }
-            _ => {}
         }
 
         let Action::Produce { topic, key, value, .. } = action else { return };

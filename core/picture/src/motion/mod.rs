@@ -3,7 +3,8 @@
 //!
 //! Three kinds of transfer travel, and each holds the clock until it has arrived: elections and rebalances
 //! (`decisions.rs`), the learner's own record (`journey.rs`), and one routine record at a time (`following.rs`). All
-//! other records appear when they are appended. Waits for a time-out are hurried (`waits.rs`).
+//! other records appear when they are appended. Waits for a time-out are hurried (`waits.rs`), and a narrative's
+//! step stays until it has been read (`reading.rs`).
 //!
 //! A real cluster cannot be held, so its whole view is shown late instead (`delay.rs`).
 
@@ -13,6 +14,7 @@ mod delay;
 mod film;
 mod following;
 mod journey;
+mod reading;
 mod waits;
 
 pub use self::{

@@ -161,6 +161,9 @@ impl Film {
         }
 
         clock.extend(self.now.plus_ms(READING_MS), 1);
+        let (time, screen) = clock.end();
+        clock.extend(time.plus_ms((self.reading.until - screen) as u64), 1);
+
         for timeout in [Timeout::BrokerSession, Timeout::ReplicaLag, Timeout::MemberSession] {
             for wait in self.waits.pending.iter().filter(|wait| wait.is_running && wait.timeout == timeout) {
                 clock.extend(wait.until, timeout.length_and_rate().1);

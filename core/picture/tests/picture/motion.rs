@@ -5,12 +5,14 @@ use lab_picture::{
     activity::{Channel, Content, Mark, NOBODY, Transfer},
     frame::{BEFORE_CUT, Frame, Pace},
     motion::{Delay, Film, MAX_DELAY_MS, Source, Stage},
+    narrative::{Narrative, Narratives},
     replica,
     rows::TileKind,
 };
 use lab_runtime::{
+    machine::Time,
     trace::{Event, EventKind},
-    view::{Action, ClusterView},
+    view::{Action, ClusterView, ProcessState},
 };
 use lab_sim::sim::{Scenario, World, parse_action};
 
@@ -22,10 +24,16 @@ struct Player {
     film: Film,
     events: Vec<Event>,
     screen: f64,
+    /// The narratives, if the picture tells them.
+    narratives: Option<Narratives>,
 }
 
 impl Player {
     fn open(scenario: &str) -> Self {
+        Self::with_narratives(scenario, None)
+    }
+
+    fn with_narratives(scenario: &str, narratives: Option<Narratives>) -> Self {
         let scenario = Scenario::parse(scenario).unwrap();
         let opens_at = scenario.opens_at;
         let mut this = Self {
@@ -33,6 +41,7 @@ impl Player {
             film: Film::new(Source::Simulated { rate: 1 }),
             events: Vec::new(),
             screen: 0.0,
+            narratives,
         };
         this.world.run_until(opens_at);
         this.feed();
@@ -46,8 +55,10 @@ impl Player {
 
     fn perform(&mut self, action: &Action) {
         self.film.note(self.world.now(), action);
+        self.narratives.iter_mut().for_each(|it| it.note(self.world.now(), action));
         self.world.act(action).unwrap();
         self.feed();
+        self.tell();
     }
 
     fn produce(&mut self, value: &str) {
@@ -63,8 +74,17 @@ impl Player {
     fn feed(&mut self) {
         for event in self.world.events_since(self.events.len()) {
             self.film.observe(event);
+            self.narratives.iter_mut().for_each(|it| it.observe(event));
             self.events.push(event.clone());
         }
+    }
+
+    fn narrative(&self) -> Option<Narrative> {
+        self.narratives.as_ref()?.at(&self.world.view(), Time::ZERO, &orders(0)).pop()
+    }
+
+    fn tell(&mut self) {
+        self.film.observe_narrative(self.narrative().as_ref(), self.world.now(), !self.film.is_sped_up);
     }
 
     /// Plays `seconds` of screen time, and returns what `look` saw in each frame.
@@ -75,7 +95,11 @@ impl Player {
             while self.world.now() < self.film.clock().time(self.screen) {
                 self.world.run_until(self.world.next_at().unwrap().min(self.film.clock().time(self.screen)));
                 self.feed();
+                if self.film.may_have_new_step() {
+                    self.tell();
+                }
             }
+            self.tell();
             seen.push(look(self.film.frame(self.screen), self));
         }
         seen
@@ -242,6 +266,78 @@ fn a_real_clusters_crown_moves_when_its_view_has_the_new_leader() {
         (leader == old.0, frame.travelling().any(|flight| flight.transfer.content == Content::Crown))
     };
     assert_eq!(changes(seen.iter().map(look).collect()), [(true, false), (false, true), (false, false)]);
+}
+
+#[test]
+fn a_real_clusters_traffic_does_not_delay_its_picture() {
+    let mut player = Player::open("shop");
+    player.watch(5.0, |_, _| ());
+    let began = player.world.now();
+    let seen = player.watch_late(12, |_, _| ());
+
+    for ((frame, _), ms) in seen.iter().zip((50..).step_by(50)) {
+        assert!(began.plus_ms(ms).ms_since(frame.time) <= 600, "after {ms} ms");
+    }
+}
+
+#[test]
+fn a_real_clusters_picture_jumps_to_an_action() {
+    let mut player = Player::open("shop,quiet");
+    player.watch(10.0, |_, _| ());
+    let seen = player.watch_late(8, |player, ms| match ms {
+        4000 => player.produce("tea"),
+        6000 => player.act("kill 3"),
+        _ => {}
+    });
+
+    let at = |ms: usize| &seen[ms / 50];
+    assert_ne!(at(5950).0.travelling().count(), 0, "the record holds the clock");
+    assert_eq!(at(6800).1.node(NodeId(3)).unwrap().process, ProcessState::Down);
+}
+
+#[test]
+fn a_step_stays_until_it_has_been_read() {
+    for action in ["another-consumer 1101", "kill 1102", "kill 1", "stop 1", "kill 101"] {
+        let mut player = Player::with_narratives("shop", Some(Narratives::default()));
+        player.watch(2.0, |_, _| ());
+        player.act(action);
+        let seen = player.watch(32.0, |_, it| it.narrative().unwrap().steps);
+
+        // The strip has the latest step and the one before it. The last effect stays anyway.
+        let latest = changes(seen.iter().map(|steps| steps.last().unwrap().clone()).collect());
+        assert!(latest.len() >= 2, "{action}: {latest:?}");
+        for step in latest.iter().skip(1).filter(|step| step.event.is_some()) {
+            let frames = seen.iter().filter(|steps| steps.last().is_some_and(|it| it.event == step.event)).count();
+            let is_last = latest.last().is_some_and(|it| it.event == step.event);
+            let words = step.text.split(' ').count();
+            assert!(is_last || (frames + 1) as f64 * FRAME_MS >= words as f64 * 250.0, "{action}: {}", step.text);
+        }
+    }
+}
+
+#[test]
+fn neither_a_press_nor_a_higher_speed_waits_for_a_reader() {
+    let joined = |is_sped_up: bool| {
+        let mut player = Player::with_narratives("shop", Some(Narratives::default()));
+        player.film.is_sped_up = is_sped_up;
+        player.act("another-consumer 1101");
+        assert_ne!(player.flights(0.3), []);
+        while player.narrative().unwrap().steps.len() < 2 {
+            player.watch(0.05, |_, _| ());
+        }
+        player
+    };
+    let run_ms = |player: &mut Player| {
+        let began = player.world.now();
+        player.watch(0.5, |_, _| ());
+        player.world.now().ms_since(began)
+    };
+
+    assert!(run_ms(&mut joined(true)) > 0);
+    let mut player = joined(false);
+    assert_eq!(run_ms(&mut player), 0);
+    player.act("kill 1002");
+    assert!(run_ms(&mut player) > 0);
 }
 
 #[test]

@@ -104,8 +104,10 @@ impl State {
     /// Brings the playhead to `view`, and returns the frame for its snapshot.
     pub(super) fn follow_film(&mut self, view: &ClusterView, course: Option<&CourseView>) -> Rc<Frame> {
         if !self.is_real() {
-            self.timeline.player.follow(view.at, self.playback.is_playing() && !self.playback.is_fast_forwarding());
+            let is_playing = self.playback.is_playing() && !self.playback.is_fast_forwarding();
+            self.timeline.player.follow(view.at, is_playing);
             self.timeline.player.playhead.film.borrow_mut().observe_deadlines(view);
+            self.timeline.player.observe_narrative(view, is_playing && self.speed() <= 1.0);
         }
         let follows_take = self.course.as_ref().and_then(Course::take_pace).is_some();
         let frame = match course.and_then(|course| course.directed.as_ref()).filter(|_| follows_take) {

@@ -72,7 +72,7 @@ pub(crate) use self::{
     monitor::DASHBOARD_SECONDS,
     moves::{MoveReply, Verdict},
     narration::{Aside, Callout, Narration},
-    player::Playhead,
+    player::{Playhead, Telling},
     quiz::{QuizStage, QuizView},
     steps::StepPhase,
 };
@@ -145,6 +145,8 @@ pub struct Snapshot {
     pub waits: Vec<String>,
     /// The moment for which a suggested move is waiting.
     pub(crate) awaited: Option<Moment>,
+    /// The action that has just been sent to a real cluster, and that the picture cannot show yet.
+    pub(crate) sent: Option<String>,
     /// The latest Kafka CLI tool command that the user typed in the page's console, with its output.
     pub typed: Option<Rc<TerminalCommand>>,
     /// Whether playback paused itself because the cluster was idle.
@@ -262,7 +264,9 @@ impl State {
         let branches = self.branches(&view);
         let frame = self.follow_film(&view, course.as_deref());
         let history = self.timeline.history();
+        let sent = self.requests.just_sent(&self.backend).filter(|_| self.is_delayed());
         Snapshot {
+            sent: sent.map(|action| super::backend::action_label(&view, action)),
             view,
             now,
             head: self.backend.head().max(now),
@@ -329,10 +333,14 @@ impl State {
             self.timeline.invalidate();
         }
 
+        self.note_performed(action);
+        Ok(())
+    }
+
+    fn note_performed(&mut self, action: &Action) {
         self.timeline.note_jump();
         self.timeline.player.note_real(&self.backend, action);
         self.requests.note(&self.backend, action);
-        Ok(())
     }
 
     fn demonstrate(&mut self) -> Result<(), String> {
@@ -560,6 +568,7 @@ impl Lab {
         let seen = state.backend.event_count();
         let Backend::Live(live) = &mut state.backend else { return done(state.act(action)) };
         live.act_then(action, done);
+        state.note_performed(action);
         state.note_action(action, seen);
     }
 

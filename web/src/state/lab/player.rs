@@ -2,8 +2,9 @@
 
 use std::{cell::RefCell, rc::Rc};
 
+use lab_common::id::TopicPartition;
 use lab_picture::{
-    Order,
+    Order, Subject,
     activity::Channel,
     frame::{Focus, Frame},
     motion::{Delay, Film, Source},
@@ -57,6 +58,15 @@ impl Playhead {
     }
 }
 
+/// The state of a picture that tells the latest narrative in a sentence.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Telling {
+    /// The partition that is open, which a narrative prefers to name.
+    pub partition: TopicPartition,
+    /// The map's subject, if narratives choose it.
+    pub subject: Option<Subject>,
+}
+
 pub(super) struct Player {
     pub playhead: Playhead,
     pub narratives: Narratives,
@@ -64,6 +74,7 @@ pub(super) struct Player {
     time: Time,
     /// The focus of the picture on screen, if there is one.
     focus: Option<Focus>,
+    telling: Option<Telling>,
     delay: Delay,
     /// The numbers of events and of actions that have been passed on.
     events: usize,
@@ -79,6 +90,7 @@ impl Player {
             narratives: Narratives::default(),
             time: Time::ZERO,
             focus: None,
+            telling: None,
             delay: Delay::default(),
             events: 0,
             actions: 0,
@@ -88,8 +100,10 @@ impl Player {
 
     /// Begins another film for the same picture.
     pub fn restart(&mut self, source: Source) {
-        let focus = std::mem::replace(self, Self::new(source)).focus;
-        self.set_focus(focus);
+        let previous = std::mem::replace(self, Self::new(source));
+        self.focus = previous.focus;
+        self.telling = previous.telling;
+        self.apply_focus();
     }
 
     pub fn source(&self) -> Source {
@@ -100,33 +114,64 @@ impl Player {
         self.focus.is_some()
     }
 
-    fn set_focus(&mut self, focus: Option<Focus>) {
-        self.playhead.film.borrow_mut().focus = focus.clone().unwrap_or_default();
-        self.focus = focus;
+    fn apply_focus(&self) {
+        let drawn = self.focus.clone().unwrap_or_default();
+        let subject = self.telling.as_ref().and_then(|telling| telling.subject.as_ref());
+        self.playhead.film.borrow_mut().focus = subject.map(|subject| drawn.turned_to(subject)).unwrap_or(drawn);
+    }
+
+    /// Turns the film to the subject of the action at `acted_at`. The map follows when it next renders, but on a busy machine
+    /// the action's first messages leave before that.
+    fn turn_to_action(&mut self, backend: &Backend, acted_at: Time) {
+        let Some(Telling { partition, subject: Some(subject) }) = &mut self.telling else { return };
+        if let Some(lead) = self.narratives.at(&backend.view(), acted_at, partition).pop().and_then(|it| it.subject) {
+            *subject = lead;
+            self.apply_focus();
+        }
+    }
+
+    /// Turns the film back to the open partition, so that the learner's record can travel.
+    fn turn_to_record(&mut self) {
+        if let Some(Telling { partition, subject: Some(subject) }) = &mut self.telling {
+            *subject = Subject::Partition(partition.clone());
+            self.apply_focus();
+        }
+    }
+
+    /// Passes on the narrative that the picture tells at `view`, if it tells any.
+    pub fn observe_narrative(&self, view: &ClusterView, is_playing: bool) {
+        let Some(telling) = &self.telling else { return };
+        let narratives = self.narratives.at(view, Time::ZERO, &telling.partition);
+        self.playhead.film.borrow_mut().observe_narrative(narratives.last(), view.at, is_playing);
     }
 
     /// Passes on the backend's new actions and events, except the events that must stay hidden.
     pub fn feed(&mut self, backend: &Backend, is_hidden: &dyn Fn(&Event) -> bool) {
         let Some(world) = backend.world() else { return self.feed_real(backend) };
 
-        let mut film = self.playhead.film.borrow_mut();
-        let mut events = world.events_since(self.events.min(backend.event_count())).peekable();
-        loop {
-            let action = world.actions().get(self.actions);
-            if let Some(event) = events.next_if(|event| action.is_none_or(|(at, _)| event.at < *at)) {
-                if !is_hidden(event) {
-                    film.observe(event);
-                    self.narratives.observe(event);
-                }
-            } else if let Some((at, action)) = action {
-                film.note(*at, action);
-                self.narratives.note(*at, action);
-                self.actions += 1;
-            } else {
-                break;
-            }
+        let first = self.events.min(backend.event_count());
+        let events = Vec::from_iter(world.events_since(first).filter(|event| !is_hidden(event)));
+        let actions = world.actions().get(self.actions..).unwrap_or_default();
+        self.actions += actions.len();
+
+        // The narratives come first, because an action's subject decides which of its events travel.
+        merge(&events, actions, &mut |input| match input {
+            Input::Event(event) => self.narratives.observe(event),
+            Input::Action(at, action) => self.narratives.note(at, action),
+        });
+        let now = backend.now();
+        let action = actions.last().filter(|(at, _)| *at == now);
+        if matches!(action, Some((_, Action::Produce { .. }))) {
+            self.turn_to_record();
+        } else if action.is_some() || events.iter().any(|event| event.at == now && event.kind.is_action()) {
+            self.turn_to_action(backend, now);
         }
 
+        let mut film = self.playhead.film.borrow_mut();
+        merge(&events, actions, &mut |input| match input {
+            Input::Event(event) => film.observe(event),
+            Input::Action(at, action) => film.note(at, action),
+        });
         if self.events < world.events().first() {
             film.restore_faults(&world.view());
         }
@@ -143,6 +188,9 @@ impl Player {
             let mut events = live.events_since(self.events);
             events.order_by_key(|event| event.at);
             events.iter().for_each(|event| self.narratives.observe(event));
+            if let Some(action) = events.iter().rfind(|event| event.kind.is_action()) {
+                self.turn_to_action(backend, action.at);
+            }
             self.delay.add_events(events);
             self.events = live.event_count();
         }
@@ -158,10 +206,16 @@ impl Player {
     }
 
     /// Notes an action on a real cluster, which keeps no list of them.
-    pub fn note_real(&self, backend: &Backend, action: &Action) {
-        if self.source() == Source::Real {
-            self.playhead.film.borrow_mut().note(backend.now(), action);
+    pub fn note_real(&mut self, backend: &Backend, action: &Action) {
+        if self.source() != Source::Real {
+            return;
         }
+
+        if matches!(action, Action::Produce { .. }) {
+            self.turn_to_record();
+        }
+        self.playhead.film.borrow_mut().note(backend.now(), action);
+        self.feed_real(backend);
     }
 
     /// Moves the playhead to `now` after a seek, a step or a fast-forward.
@@ -199,6 +253,11 @@ impl Player {
             let next = backend.world().and_then(|world| world.next_at()).unwrap_or(Time::MAX);
             backend.run_until(next.min(due()));
             self.feed(backend, is_hidden);
+
+            // Several steps can fall within one animation frame.
+            if self.telling.is_some() && speed <= 1.0 && film.borrow().may_have_new_step() {
+                self.observe_narrative(&backend.view(), true);
+            }
         }
 
         self.time = backend.now();
@@ -214,10 +273,36 @@ impl Player {
     }
 }
 
+enum Input<'a> {
+    Event(&'a Event),
+    Action(Time, &'a Action),
+}
+
+/// Passes on `events` and `actions` in order of time, with an action before the events of its instant.
+fn merge(events: &[&Event], actions: &[(Time, Action)], take: &mut dyn FnMut(Input<'_>)) {
+    let mut events = events.iter().peekable();
+    for (at, action) in actions {
+        while let Some(event) = events.next_if(|event| event.at < *at) {
+            take(Input::Event(event));
+        }
+        take(Input::Action(*at, action));
+    }
+    events.for_each(|event| take(Input::Event(event)));
+}
+
 impl Lab {
     /// Sets what the picture on screen can draw, or `None` when that picture goes.
     pub(crate) fn set_focus(&self, focus: Option<Focus>) {
-        self.0.state.borrow_mut().timeline.player.set_focus(focus);
+        let player = &mut self.0.state.borrow_mut().timeline.player;
+        player.focus = focus;
+        player.apply_focus();
+    }
+
+    /// Sets how the picture on screen tells narratives, or `None` when it no longer does.
+    pub(crate) fn set_telling(&self, telling: Option<Telling>) {
+        let player = &mut self.0.state.borrow_mut().timeline.player;
+        player.telling = telling;
+        player.apply_focus();
     }
 
     pub(crate) fn narratives<T>(&self, read: impl FnOnce(&Narratives) -> T) -> T {

@@ -9,12 +9,17 @@ use lab_runtime::{
 
 use crate::state::{backend::Backend, model};
 
+/// The time in which a real cluster reports an action, and the delayed picture gets there.
+const UNSEEN_MS: u64 = 1000;
+
 #[derive(Default)]
 pub(super) struct Requests {
     /// Descriptions of the user's requests, such as producing a record, that take effect once simulated time advances.
     /// Valid only while the time is still `pending_at`.
     pending: Vec<String>,
     pending_at: Time,
+    /// The latest action on a real cluster, with the time at which it was sent.
+    sent: Option<(Time, Action)>,
     /// The latest Kafka CLI command typed in the page's console, with its output. Cached so that every render gets the
     /// same `Rc` until the command or its output changes.
     command: Option<Rc<TerminalCommand>>,
@@ -26,6 +31,8 @@ impl Requests {
     pub fn note(&mut self, backend: &Backend, action: &Action) {
         // A live cluster runs in real time, so no request waits for playback.
         if backend.seed().is_none() {
+            // The console echoes a typed command.
+            self.sent = (!matches!(action, Action::Type { .. })).then(|| (backend.now(), action.clone()));
             return;
         }
         let now = backend.now();
@@ -39,6 +46,11 @@ impl Requests {
     /// is empty unless they were made at exactly `now`.
     pub fn pending(&self, now: Time) -> Vec<String> {
         if self.pending_at == now { self.pending.clone() } else { Vec::new() }
+    }
+
+    /// Returns the action on a real cluster whose effect cannot be on screen yet.
+    pub fn just_sent(&self, backend: &Backend) -> Option<&Action> {
+        self.sent.as_ref().filter(|(at, _)| backend.now().ms_since(*at) < UNSEEN_MS).map(|(_, action)| action)
     }
 
     /// Returns the command most recently typed in the page's console, which runs Kafka's command-line tools. Includes

@@ -21,6 +21,7 @@ use crate::{
     },
     views::{
         directed::tone_class,
+        motion::use_telling,
         widgets::menu::{Menu, MenuItem},
     },
 };
@@ -35,6 +36,7 @@ pub(super) struct SentenceProps {
 #[component]
 pub(super) fn Sentence(props: &SentenceProps) -> Html {
     let SentenceProps { snapshot, ui, narration } = props;
+    use_telling(ui);
     let lab = use_lab();
     let choose = use_choose();
     let can_edit = use_controls().can_edit;

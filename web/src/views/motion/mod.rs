@@ -36,7 +36,11 @@ pub(crate) use self::{
 use self::{flights::Moving, places::Places, step::Sheet, wires::Wires};
 use crate::{
     base::{hooks::use_size, pace},
-    state::{context::use_lab, lab::Snapshot, ui::UiDispatcher},
+    state::{
+        context::use_lab,
+        lab::{Snapshot, Telling},
+        ui::{Ui, UiDispatcher},
+    },
 };
 
 /// The kind of picture under a layer, with what its routes depend on.
@@ -170,6 +174,19 @@ pub(crate) fn use_focus(focus: Focus) {
         lab.set_focus(Some(focus.clone()));
         let lab = lab.clone();
         move || lab.set_focus(None)
+    });
+}
+
+/// Reports that the caller tells the latest narrative, so that the film turns to an action's subject and waits for the reader.
+#[hook]
+pub(crate) fn use_telling(ui: &Ui) {
+    let lab = use_lab();
+    let follows_narrative = ui.follows_vote || (ui.scene.is_none() && !ui.shows_all);
+    let telling = Telling { partition: ui.partition.clone(), subject: follows_narrative.then(|| ui.subject()) };
+    use_effect_with((lab, telling), |(lab, telling)| {
+        lab.set_telling(Some(telling.clone()));
+        let lab = lab.clone();
+        move || lab.set_telling(None)
     });
 }
 

@@ -2,8 +2,11 @@
 
 use std::rc::Rc;
 
+use gloo::events::{EventListener, EventListenerOptions};
 use lab_common::id::TopicPartition;
 use lab_picture::diagnosis::Level;
+use wasm_bindgen::JsCast;
+use web_sys::Element;
 use yew::prelude::*;
 
 use crate::{
@@ -35,6 +38,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     let snapshot = &props.snapshot;
     let lab = use_lab();
     let is_why_open = use_state_eq(|| false);
+    use_dismissal(&is_why_open);
     // In an incident, even the symptom's name would tell the learner where to look.
     if snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed) {
         return Html::default();
@@ -65,6 +69,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     }
     let event = props.event.as_ref().filter(|_| health.level != Level::Outage);
     let (class, glyph) = match health.level {
+        _ if snapshot.sent.is_some() => ("is-event", "timer"),
         Level::Healthy if event.is_some() => ("is-event", "info"),
         Level::Healthy => ("is-healthy", "check"),
         Level::Degraded => ("is-degraded", "info"),
@@ -78,11 +83,12 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             <div class={classes!("ui-health", class)}>
                 <Glyph name={glyph} />
                 <p role="status" aria-label="Cluster health">
-                    if note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
+                    if let Some(action) = &snapshot.sent { <b>{ "Sent to the cluster:" }</b>{ format!(" {action}.") } }
+                    else if note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
                         <b>{ format!("{}:", health.symptom) }</b>{ format!(" {}.", health.cause) }
                     }
                     // These change many times a second, which a screen reader must not announce.
-                    <span aria-hidden="true">
+                    <span aria-hidden="true" hidden={snapshot.sent.is_some()}>
                         if let Some((next, ms)) = health.countdown { { format!(" {next} in {}.", pace::tenths(ms)) } }
                         if let Some(note) = note { { format!(" {note}") } }
                     </span>
@@ -92,4 +98,34 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             if let Some(explanation) = explanation { <p class="ui-why">{ explanation }</p> }
         </>
     }
+}
+
+/// Closes the explanation on Escape and on a press anywhere else, because it may cover the picture.
+#[hook]
+fn use_dismissal(is_open: &UseStateHandle<bool>) {
+    let setter = is_open.setter();
+    use_effect_with(**is_open, move |is_open| {
+        let listen = |name: &'static str| {
+            let setter = setter.clone();
+            // A menu's button keeps its click from bubbling.
+            let options = EventListenerOptions::run_in_capture_phase();
+            EventListener::new_with_options(&gloo::utils::document(), name, options, move |event| {
+                let key = event.dyn_ref::<KeyboardEvent>().map(KeyboardEvent::key);
+                if key.as_deref() == Some("Escape") {
+                    // The page's own Escape would close a panel too.
+                    event.stop_propagation();
+                    setter.set(false);
+                } else if key.is_none() && !is_in_explanation(event) {
+                    setter.set(false);
+                }
+            })
+        };
+        let listeners = is_open.then(|| ["keydown", "click"].map(listen));
+        move || drop(listeners)
+    });
+}
+
+fn is_in_explanation(event: &Event) -> bool {
+    let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+    target.is_some_and(|target| matches!(target.closest(".ui-why, .ui-health > button"), Ok(Some(_))))
 }
