@@ -111,9 +111,9 @@ async fn share_gives_a_view_that_plays_a_run_or_a_step_and_touches_no_progress()
 
     page.goto(back.as_str().unwrap()).await;
     until_text(&page, ".say", "made with Kafka Lab 0.0.1").await;
-    let gap = "(([header, notice]) => notice.top - header.bottom)\
-        (['.ui-header', '.say'].map(it => document.querySelector(it).getBoundingClientRect()))";
-    assert!(page.eval(gap).await.as_f64() >= Some(0.0), "the notice covers the header's links");
+    let covered = "[...document.querySelectorAll('.ui-header a')].filter(it => (box => \
+        document.elementFromPoint(box.right - 2, box.y + box.height / 2)?.closest('.say'))(it.getBoundingClientRect())).length";
+    assert_eq!(page.eval(covered).await, 0, "the notice covers links of the header");
     until_text(&page, ".ls-prose h2", "What ends the wait?").await;
     page.press_button("Share").await;
     until_text(&page, ".sh-frame", "embed.html#lesson=isr&amp;step=shrink&amp;").await;
