@@ -132,6 +132,12 @@ impl Delay {
                 let broker = view.nodes.iter_mut().find(|node| node.id == *broker)?.broker.as_mut()?;
                 broker.broker_epoch = broker.broker_epoch.max(*broker_epoch);
             }
+            // An action's first effects may hold the clock for seconds before the next report is due.
+            kind if kind.is_action() => {
+                let report = self.reports.iter().find(|report| report.at > event.at)?;
+                view.links.clone_from(&report.links);
+                view.nodes.iter_mut().find(|node| node.id == event.node)?.process = report.node(event.node)?.process;
+            }
             _ => apply_to_controller(view, event)?,
         }
         Some(())

@@ -284,15 +284,17 @@ fn a_real_clusters_traffic_does_not_delay_its_picture() {
 fn a_real_clusters_picture_jumps_to_an_action() {
     let mut player = Player::open("shop,quiet");
     player.watch(10.0, |_, _| ());
-    let seen = player.watch_late(8, |player, ms| match ms {
+    let seen = player.watch_late(22, |player, ms| match ms {
         4000 => player.produce("tea"),
         6000 => player.act("kill 3"),
+        20_000 => player.act("start 3"),
         _ => {}
     });
 
     let at = |ms: usize| &seen[ms / 50];
     assert_ne!(at(5950).0.travelling().count(), 0, "the record holds the clock");
-    assert_eq!(at(6800).1.node(NodeId(3)).unwrap().process, ProcessState::Down);
+    let processes = [6800, 20_800].map(|ms| at(ms).1.node(NodeId(3)).unwrap().process);
+    assert_eq!(processes, [ProcessState::Down, ProcessState::Alive]);
 }
 
 #[test]

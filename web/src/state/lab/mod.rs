@@ -337,12 +337,6 @@ impl State {
         Ok(())
     }
 
-    fn note_performed(&mut self, action: &Action) {
-        self.timeline.note_jump();
-        self.timeline.player.note_real(&self.backend, action);
-        self.requests.note(&self.backend, action);
-    }
-
     fn demonstrate(&mut self) -> Result<(), String> {
         let has_motion = !less_motion();
         if let Some(course) = &mut self.course

@@ -7,6 +7,7 @@ use lab_runtime::{
     view::{Action, TerminalCommand},
 };
 
+use super::State;
 use crate::state::{backend::Backend, model};
 
 /// The time in which a real cluster reports an action, and the delayed picture gets there.
@@ -61,5 +62,14 @@ impl Requests {
             self.command = command.map(Rc::new);
         }
         self.command.clone()
+    }
+}
+
+impl State {
+    /// Notes an action that a simulation has performed, or that has been sent to a real cluster.
+    pub(super) fn note_performed(&mut self, action: &Action) {
+        self.timeline.note_jump();
+        self.timeline.player.note_real(&self.backend, action);
+        self.requests.note(&self.backend, action);
     }
 }
