@@ -135,6 +135,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
                     <button class="ui-icon" aria-label={label} title={label} onclick={toggle}><Glyph name={glyph} /></button>
                     { pace_label(snapshot) }
                 }
+                if phase != Phase::Ended { <a class="ui-quiet hm-course" href={next_stop(&memory).0}>{ "Go to the course" }</a> }
             </div>
             if phase == Phase::Running { { real_code_note() } }
         </div>
