@@ -19,7 +19,7 @@ use crate::{
 const STARTERS: &str = "lessons/challenges";
 const POSTGRES_EXAMPLE: &str = "examples/postgres-sink";
 /// The files and directories that are linted.
-const LINTED: [&str; 10] = [
+const LINTED: [&str; 11] = [
     STARTERS,
     POSTGRES_EXAMPLE,
     "xtask/peers/registry",
