@@ -29,7 +29,7 @@ window.still = (() => {
 
   function sample(name) {
     const layer = copy(".hm-stage > .mo-layer", ".mo-layer > :not(svg), svg > g + g, g:empty");
-    const paths = Array.from(layer.querySelectorAll("path"), (path) => path.getAttribute("d").match(/-?\d+/g));
+    const paths = Array.from(layer.querySelectorAll("path"), (path) => path.getAttribute("d").match(/-?[\d.]+/g));
     samples[name] = { layer, paths, edges: stillEdges(find(".hm-stage")), columns: find(".dr-picture").getAttribute("style") };
   }
 
