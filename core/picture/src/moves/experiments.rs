@@ -161,7 +161,7 @@ pub(super) fn kill_transactional(situation: &Situation<'_>) -> Option<Experiment
 }
 
 /// Replicas are spread over racks (KIP-36). The second rack is chosen, because the first may hold the quorum's majority.
-fn lose_rack(situation: &Situation<'_>) -> Option<Experiment> {
+pub(super) fn lose_rack(situation: &Situation<'_>) -> Option<Experiment> {
     let racks: SortedSet<&String> = brokers(situation.view).filter_map(|(node, _)| node.rack.as_ref()).collect();
     let rack = racks.into_iter().nth(1)?;
 

@@ -1,6 +1,5 @@
 //! The moves that a preset can name. Each finds its target in the cluster's state.
 
-use lab_common::id::NodeId;
 use lab_runtime::{
     command::{ConsumerCommand, OffsetReset},
     trace::Names,
@@ -15,7 +14,7 @@ pub(super) enum FirstMove {
     KillLeader,
     KillFollowers,
     KillController,
-    LoseRackOfLeader,
+    LoseRack,
     LoseMajorityRack,
     LoseMinorityRack,
     FailDirectory,
@@ -47,7 +46,7 @@ impl FirstMove {
             Self::KillLeader => experiments::kill_leader(situation).map(|it| it.opening),
             Self::KillFollowers => kill_followers(situation),
             Self::KillController => experiments::kill_controller(situation).map(|it| it.opening),
-            Self::LoseRackOfLeader => lose_rack_of_leader(situation),
+            Self::LoseRack => experiments::lose_rack(situation).map(|it| it.opening),
             Self::LoseMajorityRack => lose_rack_by_voters(situation, true),
             Self::LoseMinorityRack => lose_rack_by_voters(situation, false),
             Self::FailDirectory => experiments::fail_directory(situation).map(|it| it.opening),
@@ -79,11 +78,6 @@ fn kill_followers(situation: &Situation<'_>) -> Option<Move> {
 
     let hint = format!("The ISR of {} shrinks to its leader, broker {}.", partition.name, partition.leader);
     Some(Move::new("Kill the followers", &hint, followers.map(|id| Action::Kill { node: *id }).collect()))
-}
-
-fn lose_rack_of_leader(situation: &Situation<'_>) -> Option<Move> {
-    let leader = situation.view.node(NodeId(situation.partitions.first()?.leader))?;
-    Some(experiments::switch_off(leader.rack.as_ref()?, "Its broker and its controller lose power."))
 }
 
 /// The quorum needs a majority of its voters (KIP-595).

@@ -47,23 +47,24 @@ impl Moment {
 
     /// Returns the text that stands in place of the moves during the wait.
     pub fn waiting_text(self, view: &ClusterView) -> String {
-        let (client, verb) = self.words();
-        format!("Waiting for {} to {verb} …", view.name(client))
+        let (client, verb) = self.words(view);
+        format!("Waiting for {client} to {verb} …")
     }
 
     /// Returns the message for a moment that has not come within [`Self::TIMEOUT_MS`].
     pub fn timeout_text(self, view: &ClusterView) -> String {
-        let (client, verb) = self.words();
+        let (client, verb) = self.words(view);
         let seconds = Self::TIMEOUT_MS / 1000;
-        format!("The move was cancelled, because {} did not {verb} within {seconds} s.", view.name(client))
+        format!("The move was cancelled, because {client} did not {verb} within {seconds} s.")
     }
 
-    fn words(self) -> (NodeId, &'static str) {
-        match self {
+    fn words(self, view: &ClusterView) -> (&str, &'static str) {
+        let (client, verb) = match self {
             Self::OpenTransaction(producer) => (producer, "write in a transaction"),
             Self::RecordLock(consumer) => (consumer, "lock a record"),
             Self::Exit(consumer) => (consumer, "stop"),
-        }
+        };
+        (view.known(client).map_or("the client", |(_, name)| name), verb)
     }
 }
 

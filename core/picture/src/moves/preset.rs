@@ -33,7 +33,7 @@ pub static PRESETS: [Preset; 21] = [
     Preset::new(
         "compaction",
         "Compaction",
-        "Compaction keeps the latest record of each key, so a replay reads only a few. Offsets never change.",
+        "Compaction keeps the latest record of each key, so a replay skips older ones. Offsets never change.",
         &[Replay],
     )
     .in_scene(Scene::Log),
@@ -56,7 +56,7 @@ pub static PRESETS: [Preset; 21] = [
         "three-racks",
         "Zones",
         "With a controller and a replica in each of three zones, or racks, the cluster survives the loss of one.",
-        &[LoseRackOfLeader, KillLeader],
+        &[LoseRack, KillLeader],
     ),
     Preset::new(
         "nine-brokers",

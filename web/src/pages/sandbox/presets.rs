@@ -61,6 +61,7 @@ pub(super) fn Presets(PresetsProps { is_folded }: &PresetsProps) -> Html {
     };
 
     let (featured, others) = PRESETS.split_at(if *is_folded { 0 } else { FEATURED });
+    let chosen_in_menu = current.filter(|it| !is_folded && others.contains(it));
     let (label, face, class) = if *is_folded {
         ("Try another cluster", "Try", "ui-button")
     } else {
@@ -70,6 +71,7 @@ pub(super) fn Presets(PresetsProps { is_folded }: &PresetsProps) -> Html {
         <nav class={classes!((!is_folded).then_some("sb-presets"))} aria-label="Things to try">
             if !is_folded { <b>{ "Try" }</b> }
             <>{ for featured.iter().map(|preset| link(preset, false)) }</>
+            if let Some(preset) = chosen_in_menu { <span class="sb-current">{ link(preset, false) }</span> }
             <Menu {label} {class} face={html! { face }} is_wide=true>
                 if can_break && *is_folded { <MenuItem label={HIDDEN_FAULT} hint={HIDDEN_FAULT_HINT} onclick={break_something.clone()} /><hr /> }
                 <>{ for others.iter().map(|preset| link(preset, true)) }</>

@@ -80,7 +80,7 @@ fn at_rest(lab: &Lab, snapshot: &Snapshot, ui: &Ui) -> Vec<String> {
     let claim = lab.untouched_preset(snapshot).map(|preset| preset.claim.to_owned());
     let health = &lab.diagnosis(snapshot, &ui.partition).health;
     if health.level != Level::Healthy {
-        return claim.into_iter().chain([format!("{}: {}.", health.symptom, health.cause)]).collect();
+        return [format!("{}: {}.", health.symptom, health.cause)].into_iter().chain(claim).collect();
     }
 
     let film = snapshot.playhead.film.borrow();
