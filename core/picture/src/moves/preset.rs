@@ -95,7 +95,7 @@ pub static PRESETS: [Preset; 21] = [
     Preset::new(
         "busy-group",
         "Growing lag",
-        "Records arrive faster than two members can process them. Four members keep up.",
+        "Records arrive faster than two members can process them. With four, the lag shrinks.",
         &[AddSpareConsumers, TreatSlowConsumer],
     )
     .of_group("billing"),

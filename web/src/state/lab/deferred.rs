@@ -73,8 +73,11 @@ impl State {
     pub(super) fn play_until_moment(&mut self, elapsed_ms: f64) {
         let speed = self.speed();
         let Some(waiting) = &mut self.waiting else { return };
-        let step_ms = Moment::CHECK_MS as f64 / speed;
 
+        // An idle cluster would pause playback before the time-out.
+        self.playback.note_activity(self.backend.now());
+
+        let step_ms = Moment::CHECK_MS as f64 / speed;
         let mut left_ms = elapsed_ms;
         while left_ms > 0.0 && !waiting.has_come {
             let seen = self.backend.event_count();

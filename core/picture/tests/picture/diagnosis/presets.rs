@@ -45,7 +45,7 @@ const fn expect(
 const EXPECTATIONS: [Expectation; 21] = [
     expect("Failover", "Kill the leader", 14, &["No acknowledged record was lost"], survives),
     expect("Transactions", "Kill P1", 72, &["consumers wait at the last stable offset", "aborted it"], waits_for_abort),
-    expect("Compaction", "Replay the log", 2, &["compaction had removed the others"], replays_few_records),
+    expect("Compaction", "Replay the log", 2, &["compaction had removed the others"], skips_old_records),
     expect("Retention", "Skip ahead 30 s", 15, &["that B has not read"], deletes_unread_records),
     expect("Share groups", "Kill consumer A", 17, &["delivered to another member"], delivers_again),
     expect("Zones", "Switch off rack", 22, &["No acknowledged record was lost"], survives),
@@ -54,7 +54,7 @@ const EXPECTATIONS: [Expectation; 21] = [
     expect("Cooperative rebalance", "Add a consumer", 8, &["revoked", "moved from"], revokes_only_what_moves),
     expect("Consumer protocol", "Add a consumer", 12, &["revoked", "moved from"], revokes_only_what_moves),
     expect("Static members", "Restart consumer A", 3, &["did not rebalance"], does_not_rebalance),
-    expect("Growing lag", "Add 2 consumers", 60, &["moved from"], keeps_up),
+    expect("Growing lag", "Add 2 consumers", 60, &["moved from"], drains_backlog),
     expect("Two zones", "Switch off rack", 14, &["the controllers need a majority"], stops_writes),
     expect("One in-sync replica", "Kill the followers", 14, &["alone now acknowledges"], relies_on_one_replica),
     expect("Exactly once", "Crash T1", 16, &["aborted: read_committed consumers never see"], pays_once),
@@ -80,7 +80,7 @@ fn the_main_button_of_each_preset_shows_its_claim_at_any_instant() {
 
         // A move that waits for a moment is the most sensitive to the instant.
         let waits = first_moves(&open(preset, 0), preset)[0].deferred.is_some();
-        let presses: u64 = presses.unwrap_or(if waits { 8 } else { 3 });
+        let presses: u64 = presses.unwrap_or(if waits { 12 } else { 5 });
         for delay_ms in (0..presses).map(|index| index * SPAN_MS / (presses - 1).max(1)) {
             let verdict = Trial::run(preset, expected, delay_ms);
             failures.extend(verdict.err().map(|why| format!("{}, pressed after {delay_ms} ms: {why}", preset.title)));
@@ -252,10 +252,10 @@ fn waits_for_abort(trial: &Trial) -> bool {
     is_held_back(&trial.midway) && !is_held_back(&trial.run.view)
 }
 
-fn replays_few_records(trial: &Trial) -> bool {
+fn skips_old_records(trial: &Trial) -> bool {
     let [before, after] = [&trial.before, &trial.run.view].map(|view| consumer(view, "A"));
     let read = after.read - before.read;
-    read >= 10 && 2 * read < after.positions[0].position as u64
+    read >= 10 && read + 25 <= after.positions[0].position as u64
 }
 
 fn deletes_unread_records(trial: &Trial) -> bool {
@@ -299,12 +299,12 @@ fn does_not_rebalance(trial: &Trial) -> bool {
         && owners(&trial.run.view) == owners(&trial.before)
 }
 
-fn keeps_up(trial: &Trial) -> bool {
+fn drains_backlog(trial: &Trial) -> bool {
     let backlog = |view: &ClusterView| {
         let processed: u64 = view.consumers().map(|it| it.read - it.unprocessed).sum();
         producer(view, "P1").acked as i64 - processed as i64
     };
-    backlog(&trial.run.view) < backlog(&trial.midway) && trial.run.health().level == Level::Healthy
+    backlog(&trial.before) > 20 && backlog(&trial.run.view) < backlog(&trial.midway)
 }
 
 fn stops_writes(trial: &Trial) -> bool {
