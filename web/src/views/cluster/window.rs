@@ -16,7 +16,7 @@ pub(super) struct Window {
     /// The offset of the slot.
     end: End,
     /// The offset up to which a replica should have records.
-    wanted: i64,
+    expected: i64,
 }
 
 /// One replica's part of a window.
@@ -40,7 +40,7 @@ impl Window {
             offset: logs.iter().map(|log| log.offset).fold(0, i64::max),
             position: logs.iter().map(|log| log.position).fold(0.0, f64::max),
         };
-        let wanted = leader.map_or(end.offset, |leader| leader.offset);
+        let expected = leader.map_or(end.offset, |leader| leader.offset);
 
         if let Some(leader) = leader {
             let ahead = places - (places / 2).max(1);
@@ -49,7 +49,7 @@ impl Window {
         }
         // Scrolling past several rows of records would only flicker.
         end.position = end.position.max((end.offset - places - 1) as f64);
-        Self { places, end, wanted }
+        Self { places, end, expected }
     }
 
     /// Returns what is in view of the `log` of a replica. One that is far behind keeps its newest record in the first place.
@@ -64,7 +64,7 @@ impl Window {
         Stretch {
             left,
             records: first..log.end.min(self.end.offset).min(slot + 1),
-            gap: first.max(log.end)..self.wanted.min(slot),
+            gap: first.max(log.end)..self.expected.min(slot),
             is_gap_shortened,
             later: (log.end - self.end.offset).max(0),
         }
