@@ -133,6 +133,13 @@ impl Delay {
                 broker.broker_epoch = broker.broker_epoch.max(*broker_epoch);
             }
             // An action's first effects may hold the clock for seconds before the next report is due.
+            // A process that has only just started is missing from that report, too.
+            EventKind::Started => {
+                let later = self.reports.iter().filter(|report| report.at > event.at);
+                let mut own = later.filter_map(|report| report.node(event.node));
+                let started = own.find(|node| node.broker.is_some() || node.controller.is_some())?;
+                view.nodes.iter_mut().find(|node| node.id == event.node)?.clone_from(started);
+            }
             kind if kind.is_action() => {
                 let report = self.reports.iter().find(|report| report.at > event.at)?;
                 view.links.clone_from(&report.links);

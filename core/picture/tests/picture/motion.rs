@@ -127,6 +127,12 @@ impl Player {
             self.world.run_until(self.world.now().plus_ms(50));
             self.feed();
             if ms % 150 == 0 {
+                // A real cluster also reports immediately after a start, before the node itself has.
+                for started in self.events[reported..].iter().filter(|it| ms > 0 && it.kind == EventKind::Started) {
+                    let mut view = ClusterView { at: Time(started.at.0 + 1), ..self.world.view() };
+                    view.nodes.iter_mut().filter(|it| it.id == started.node).for_each(|it| it.broker = None);
+                    delay.add_report(view);
+                }
                 delay.add_report(self.world.view());
                 delay.add_events(self.events[reported..].iter().map(as_reported).collect());
                 reported = self.events.len();
@@ -295,6 +301,7 @@ fn a_real_clusters_picture_jumps_to_an_action() {
     assert_ne!(at(5950).0.travelling().count(), 0, "the record holds the clock");
     let processes = [6800, 20_800].map(|ms| at(ms).1.node(NodeId(3)).unwrap().process);
     assert_eq!(processes, [ProcessState::Down, ProcessState::Alive]);
+    assert!(seen.iter().all(|(_, view)| view.node(NodeId(3)).unwrap().broker.is_some()), "it stays on the map");
 }
 
 #[test]
