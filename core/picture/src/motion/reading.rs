@@ -1,6 +1,6 @@
 //! Gives each step of the latest narrative the time in which it can be read.
 //!
-//! The next step may follow within a millisecond, so an effect holds the clock as soon as it is told. The steps that open a
+//! The next step may follow within a millisecond, so an effect holds the clock as soon as it is shown. The steps that open a
 //! narrative or explain a wait do not, because a press must be seen to work. They only keep the clock from hurrying, and
 //! prolong the next decisive flight.
 
@@ -24,14 +24,14 @@ const VISIBLE_STEPS: usize = 2;
 const RECENT_MS: u64 = 1000;
 /// The cluster's time that passes during a hold. An action ends a hold only at the next microsecond, so it needs many.
 const HELD_US: u64 = 100;
-const MAX_TOLD: usize = 64;
+const MAX_SHOWN: usize = 64;
 
 #[derive(Default)]
 pub(super) struct Reading {
     /// The screen time at which the steps so far have been read.
     pub until: f64,
     /// The steps that have been on screen, each as the start of its narrative and its [`wording`].
-    told: Vec<(Time, String)>,
+    shown: Vec<(Time, String)>,
     may_have_news: bool,
 }
 
@@ -58,13 +58,13 @@ impl Film {
         let mut has_effect = false;
         for step in visible {
             let key = (steps[0].at, wording(step));
-            if self.reading.told.contains(&key) {
+            if self.reading.shown.contains(&key) {
                 known_ms += reading_ms(step);
                 continue;
             }
 
-            evict(&mut self.reading.told, MAX_TOLD);
-            self.reading.told.push(key);
+            evict(&mut self.reading.shown, MAX_SHOWN);
+            self.reading.shown.push(key);
             if now.ms_since(step.at) < RECENT_MS {
                 new_ms += reading_ms(step);
                 has_effect |= step.event.is_some() && step.at > self.acted_at;
