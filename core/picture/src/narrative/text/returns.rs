@@ -60,9 +60,9 @@ impl Telling<'_> {
     /// that time, or if the user has acted again meanwhile.
     fn shortly_after(&self, event: &Event) -> Option<(Time, &[Event])> {
         let at = event.at.plus_ms(PROMPT_MS);
-        let is_told =
+        let is_due =
             at <= self.view.at && !self.later.iter().any(|it| it.is_by_user && (event.at..at).contains(&it.began));
-        is_told.then(|| (at, &self.events[..self.events.partition_point(|it| it.at <= at)]))
+        is_due.then(|| (at, &self.events[..self.events.partition_point(|it| it.at <= at)]))
     }
 }
 
