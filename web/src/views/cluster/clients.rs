@@ -161,7 +161,11 @@ impl Cx<'_> {
             (Some(topology), None) => vec![application::flow(topology), application::counters(topology)],
             (None, None) => vec![
                 format!("Writes {}", it.into),
-                format!("{}, {} repeated", count(it.effects as usize, "side effect"), it.effects_again),
+                format!(
+                    "Since its start: {}, {} repeated",
+                    count(it.effects as usize, "side effect"),
+                    it.effects_again
+                ),
             ],
         };
         lines.extend(
@@ -170,7 +174,7 @@ impl Cx<'_> {
                 .map(|tasks| count(tasks, "standby task")),
         );
         if let Some(transaction) = model::transactional_label(&it.producer) {
-            lines.push(format!("{transaction}; {} committed, {} aborted", it.committed, it.aborted));
+            lines.push(format!("{transaction}; this instance committed {} and aborted {}", it.committed, it.aborted));
         }
         lines.extend(self.last_error(it).map(|error| format!("Last error: {error}")));
         if !application::has_run(it) {

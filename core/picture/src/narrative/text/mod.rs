@@ -88,7 +88,7 @@ pub(super) fn tell(
 
     let mut steps = telling.course(lasting, is_blocked);
     let endings = telling.moved_keys().into_iter().chain(telling.clean_handover()).chain(telling.lock_endings());
-    for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))).chain(telling.outcomes()) {
+    for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))).chain(telling.outcomes(&harms)) {
         steps.push(Step { at: steps.last().map_or(ending.at, |last| last.at.max(ending.at)), ..ending });
     }
     // A loss matters most, so it remains the last step.

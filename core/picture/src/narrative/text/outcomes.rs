@@ -6,7 +6,7 @@ use lab_runtime::{
     view::{Action, ProcessState, RemoteStorageFault},
 };
 
-use super::{Effect, Step, Symptom, Telling, Tone, blockage, words};
+use super::{Effect, Harm, HarmKind, Step, Symptom, Telling, Tone, blockage, words};
 use crate::{
     cluster::{leader_log, serves},
     diagnosis::{security, tiered},
@@ -14,8 +14,9 @@ use crate::{
 };
 
 impl Telling<'_> {
-    pub(super) fn outcomes(&self) -> Vec<Step> {
+    pub(super) fn outcomes(&self, harms: &[Harm]) -> Vec<Step> {
         let mut steps = Vec::from_iter(self.resumptions().find_map(|(consumer, how)| self.resumption(consumer, how)));
+        steps.extend(self.exactly_once(harms));
 
         // These describe the present, which a later action may have changed.
         let is_latest = self.later.iter().all(|it| it.began > self.view.at || (!it.is_by_user && it.note.is_none()));
@@ -76,6 +77,18 @@ impl Telling<'_> {
             }
         }
         (records, highest)
+    }
+
+    /// An offset that was not committed belongs to an aborted transaction, and so does the record's output (KIP-98).
+    fn exactly_once(&self, harms: &[Harm]) -> Option<Step> {
+        let reader = harms.iter().find(|it| it.kind == HarmKind::ReadTwice)?.client?;
+        harms.iter().find(|it| it.kind == HarmKind::Aborted)?;
+        // A topology's steps may also write outside Kafka.
+        let mut applications = self.view.applications().filter(|it| it.topology.is_none());
+        let into = &applications.find(|it| it.consumer.id == reader && it.producer.transactional_id.is_some())?.into;
+
+        let text = format!("The first attempt was aborted, so read_committed consumers see no duplicate in {into}.");
+        Some(self.ending(words::part(self.view, reader), text, Tone::Good))
     }
 
     /// A write with `acks=all` waits only for the current ISR (`Partition.checkEnoughReplicasReachOffset`).
