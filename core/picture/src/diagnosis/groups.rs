@@ -71,11 +71,7 @@ fn handover(view: &ClusterView, group: &GroupView) -> Option<String> {
         return None;
     }
 
-    let is_unaware = |consumer: &&ConsumerView| {
-        let member = group.members.iter().filter(|it| consumer.member_id.as_ref() == Some(&it.id));
-        member.flat_map(|it| &it.partitions).any(|assigned| !has_position(consumer, &assigned.name))
-    };
-    if let Some(consumer) = running().find(is_unaware) {
+    if let Some(consumer) = unaware(view, group) {
         return Some(format!("{} is waiting for its assignment", view.name(consumer.id)));
     }
 
@@ -83,6 +79,14 @@ fn handover(view: &ClusterView, group: &GroupView) -> Option<String> {
     let (partition, _) =
         group.committed.iter().find(|(name, _)| is_subscribed(group, name) && assigned(group).all(|it| it != name))?;
     Some(format!("{partition} has no owner until the next round"))
+}
+
+/// Returns a running consumer that has not received all the partitions that the coordinator has assigned to it.
+pub(crate) fn unaware<'a>(view: &'a ClusterView, group: &'a GroupView) -> Option<&'a ConsumerView> {
+    own_consumers(view, group).filter(|it| it.process == ProcessState::Alive).find(|consumer| {
+        let member = group.members.iter().filter(|it| consumer.member_id.as_ref() == Some(&it.id));
+        member.flat_map(|it| &it.partitions).any(|assigned| !has_position(consumer, &assigned.name))
+    })
 }
 
 /// Returns a partition in which records wait for `group`, although none of its consumers reads it.

@@ -7,7 +7,7 @@ mod problem;
 pub mod application;
 mod clients;
 pub mod directories;
-mod groups;
+pub(crate) mod groups;
 mod harms;
 pub(crate) mod lag;
 pub mod security;

@@ -99,6 +99,8 @@ pub struct Member {
     pub epoch: Option<i32>,
     /// Whether the member still uses the classic protocol in a consumer group, during a migration.
     pub is_classic: bool,
+    /// The `group.instance.id` of a static member (KIP-345).
+    pub instance_id: Option<String>,
     pub shares: Vec<PartitionProgress>,
     /// The member's status text, such as `leaving` or `joined, waiting for the others`.
     pub words: String,
@@ -236,7 +238,13 @@ impl Reader<'_> {
     }
 
     fn consumer_of(&self, member: &MemberView) -> Option<&ConsumerView> {
-        self.view.consumers().find(|c| c.member_id.as_deref() == Some(member.id.as_str()))
+        // A static member's consumer has no member ID between its stop and its next JoinGroup response.
+        let is_returning = |c: &&ConsumerView| {
+            let has_no_id = c.member_id.as_deref().is_none_or(str::is_empty);
+            member.instance_id.is_some() && !c.foreign && c.name == member.client_id && has_no_id
+        };
+        let current = self.view.consumers().find(|c| c.member_id.as_deref() == Some(member.id.as_str()));
+        current.or_else(|| self.view.consumers().find(is_returning))
     }
 
     fn name_of(&self, member: &MemberView) -> String {
@@ -281,7 +289,8 @@ impl Reader<'_> {
             {
                 status
             }
-            ProcessState::Alive if member.awaiting_join => "joined, waiting for the others".into(),
+            ProcessState::Alive if member.awaiting_join && preparing => "joined, waiting for the others".into(),
+            ProcessState::Alive if member.awaiting_join => "rejoining".into(),
             ProcessState::Alive if member.awaiting_sync => "awaiting assignment".into(),
             ProcessState::Alive if preparing => "must rejoin".into(),
             ProcessState::Alive if has_not_heard => "awaiting assignment".into(),
@@ -298,6 +307,7 @@ impl Reader<'_> {
             leads: self.group.is_some_and(|group| group.leader.as_ref() == Some(&member.id)),
             epoch: progress.map(|it| it.epoch),
             is_classic: progress.is_some_and(|it| it.is_classic),
+            instance_id: member.instance_id.clone(),
             shares: shares.collect(),
             words,
         }
@@ -346,6 +356,7 @@ impl Reader<'_> {
             leads: false,
             epoch: None,
             is_classic: false,
+            instance_id: None,
             shares: consumer.positions.iter().filter(|_| self.group_type != GroupType::Share).map(share).collect(),
             words: words.into(),
         }
@@ -468,6 +479,7 @@ fn seconds(ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use lab_common::sorted::SortedSet;
+    use lab_runtime::view::Action;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
@@ -482,11 +494,28 @@ mod tests {
     }
 
     #[test]
+    fn a_static_member_that_restarts_is_listed_once_at_every_instant() {
+        let mut sim = Sim::after("static-members", &[]);
+        let names =
+            |sim: &Sim| Vec::from_iter(groups(&sim.view(), &[]).remove(0).members.into_iter().map(|it| it.name));
+        let before = names(&sim);
+        let node = sim.view().consumers().next().expect("a consumer").id;
+
+        for action in [Action::Kill { node }, Action::Start { node }] {
+            sim.act(&action).expect("the restart");
+        }
+        let end = sim.now().plus_ms(1000);
+        while sim.step(Step::Next, false).is_some_and(|event| event.at < end) {
+            assert_eq!(names(&sim), before);
+        }
+    }
+
+    #[test]
     fn at_no_instant_of_a_rebalance_is_a_member_called_idle_that_has_a_share() {
         // A receives its assignment later than the others.
         let mut sim = Sim::after("fan-out", &["slow A 1 20", "slow A 2 20", "slow A 3 20"]);
         for _ in 0..4 {
-            sim.act(&lab_runtime::view::Action::AddConsumer { consumer: None }).expect("one more");
+            sim.act(&Action::AddConsumer { consumer: None }).expect("one more");
         }
         let (end, mut idle) = (sim.now().plus_ms(5000), SortedSet::new());
         while sim.step(Step::Next, false).is_some_and(|event| event.at < end) {

@@ -20,7 +20,7 @@ impl Cx<'_> {
         self.is_subject_group(group) && group.partitions().count() > MEMBER_LINES
     }
 
-    fn is_subject_group(&self, group: &Group) -> bool {
+    pub(super) fn is_subject_group(&self, group: &Group) -> bool {
         self.subject_group().is_some_and(|subject| subject.id == group.id)
     }
 

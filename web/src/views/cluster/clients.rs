@@ -84,7 +84,11 @@ impl Cx<'_> {
             let counts = html! { <>{ format!("{} read, ", consumer.read) }{ charted }</> };
             let knows_of_more = consumer.positions.iter().any(|it| it.position < it.high_watermark);
             let error = consumer.last_error.clone().filter(|_| knows_of_more || consumer.read == 0);
-            let isolation = consumer.reads_committed.then(|| "read_committed".to_owned());
+            let isolation = match () {
+                () if self.is_calm() && self.waits_for_transaction(consumer) => Some("read_committed, and blocked"),
+                () if consumer.reads_committed => Some("read_committed"),
+                () => alone.iter().any(|it| it.reads_committed).then_some("read_uncommitted"),
+            };
             Card {
                 node: Some(consumer.id),
                 party: party(
@@ -93,7 +97,10 @@ impl Cx<'_> {
                     consumer.process,
                     (String::new(), Tone::Plain),
                 ),
-                lines: [counts].into_iter().chain(isolation.into_iter().chain(error).map(Html::from)).collect(),
+                lines: [counts]
+                    .into_iter()
+                    .chain(isolation.map(str::to_owned).into_iter().chain(error).map(Html::from))
+                    .collect(),
                 buttons: if consumer.foreign { Html::default() } else { self.consumer_buttons(consumer) },
                 label,
             }
@@ -109,6 +116,17 @@ impl Cx<'_> {
                 if has_others { <p class="mp-others" data-place={Place::OtherConsumers.to_string()}>{ "Your consumers appear here." }</p> }
             </>
         }
+    }
+
+    /// Whether `consumer` has reached a last stable offset, beyond which records wait (KIP-98).
+    fn waits_for_transaction(&self, consumer: &ConsumerView) -> bool {
+        consumer.reads_committed
+            && consumer.positions.iter().any(|it| {
+                let log = self.leader_log(&it.name);
+                log.is_some_and(|log| {
+                    it.position >= log.last_stable_offset && log.last_stable_offset < log.high_watermark
+                })
+            })
     }
 
     /// Draws the records that consumers have received last.

@@ -90,7 +90,7 @@ impl Cx<'_> {
                 <>{ for self.stopped(group).map(|consumer| self.former(consumer)) }</>
                 <div class="cl-rest">
                     { more }{ group.status.filter(|it| *it != LagStatus::Ok || !self.is_calm()).map(|it| status(it, "dr-chip", "is-bad")) }
-                    if !group.unread.is_empty() && (!self.is_calm() || group.step.is_empty()) && !self.shown.contains(&Section::Queues) {
+                    if !group.unread.is_empty() && (!self.is_calm() || group.step.is_empty() || self.is_subject_group(group)) && !self.shown.contains(&Section::Queues) {
                         <div class="cl-unread">if !is_plain { <b>{ "No consumer" }</b> }{ self.assignment(group, None, &group.unread, MEMBER_LINES) }</div>
                     }
                 </div>
@@ -106,6 +106,7 @@ impl Cx<'_> {
             _ if !member.words.is_empty() => member.words.clone(),
             Some((partition, offset)) => format!("processing offset {offset} of {partition}"),
             None if !self.is_about(Channel::Membership) => String::new(),
+            None if let Some(id) = &member.instance_id => format!("static, group.instance.id={id}"),
             None if member.is_classic => "classic protocol".to_owned(),
             None if member.shares.len() == MEMBER_LINES => String::new(),
             None if member.leads => "group leader".to_owned(),

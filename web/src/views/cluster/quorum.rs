@@ -1,7 +1,7 @@
 //! The controllers: a row above the map or, when the quorum is selected, the whole stage with their metadata logs.
 
 use lab_picture::{
-    Scene, marks,
+    Order, Scene, marks,
     place::Place,
     quorum::{self, Headcount},
 };
@@ -24,10 +24,14 @@ use crate::{
 impl Cx<'_> {
     pub(super) fn controllers(&self, has_logs: bool) -> Html {
         let card = |(node, index): (&NodeView, usize)| {
-            let mut party = quorum::voter(node, !self.layout.is_compact);
+            let rack = node.rack.as_ref().filter(|_| !has_logs && !self.is_narrow);
+            let mut party = quorum::voter(node, !self.layout.is_compact && rack.is_none());
             if let Some(Headcount { count, voters, .. }) = Headcount::of_ballots(node) {
                 party.state =
                     format!("{} {}{}", party.state, "●".repeat(count), "○".repeat(voters.saturating_sub(count)));
+            }
+            if let Some(rack) = rack {
+                party.state = format!("{}, rack {rack}", party.state);
             }
             let timer = self
                 .timers
@@ -53,11 +57,15 @@ impl Cx<'_> {
                 </div>
             }
         };
+
+        // On the map, a controller stands as near to its rack as it can.
+        let mut voters: Vec<&NodeView> = model::controllers(self.view).collect();
+        voters.order_by_key(|node| node.rack.as_ref().filter(|_| !has_logs));
         html! {
             <>
                 { Headcount::of_available(self.view).filter(|_| has_logs).map(majority) }
                 <div class={if has_logs { "mp-quorum" } else { "mp-voters" }} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
-                    { for model::controllers(self.view).zip(1..).map(card) }
+                    { for voters.into_iter().zip(1..).map(card) }
                 </div>
                 if has_logs && self.is_guided && !self.history.ballots().is_empty() { { asides::draw(Aside::Ballots, &self.props.snapshot) } }
             </>

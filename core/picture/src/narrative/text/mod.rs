@@ -30,7 +30,7 @@ use super::{
     ledger::Ledger,
     plot::{Effect, Fact, Plot},
 };
-use crate::rows::Tone;
+use crate::{diagnosis::groups::unaware, rows::Tone};
 
 /// The most steps about effects on the cluster. The opening, the waits and the ending are never left out.
 const MAX_EFFECTS: usize = 7;
@@ -38,7 +38,7 @@ const MAX_EFFECTS: usize = 7;
 const WIDTH: usize = 92;
 /// How long a narrative is reported after its last fact. It is longer than a consumer's default session timeout.
 const LINGER_MS: u64 = 60_000;
-/// The time within which a running broker learns of its election.
+/// The time within which a running broker learns of its election, or a consumer of its assignment.
 const HANDOVER_MS: u64 = 500;
 
 /// A plot as far as it has come at the time of `view`.
@@ -98,6 +98,9 @@ pub(super) fn tell(
     }
     if let Some(fenced) = telling.fencing_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
         steps.truncate(fenced + 1);
+    }
+    if let Some(settled) = telling.sync_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
+        steps.truncate(settled);
     }
     for step in &mut steps {
         words::fit(&mut step.text);
@@ -177,6 +180,14 @@ impl<'a> Telling<'a> {
         };
         (self.view.at.ms_since(fenced.at) < HANDOVER_MS && self.all(Effect::Elected).any(is_unaware))
             .then_some(fenced.id)
+    }
+
+    /// Returns the end of a rebalance whose SyncGroup responses are still on their way. It is told once they have arrived.
+    fn sync_under_way(&self) -> Option<EventId> {
+        let settled = &self.all(Effect::Settled).next_back()?.event;
+        let is_waiting =
+            || self.view.groups().iter().any(|it| it.group_type.is_classic() && unaware(self.view, it).is_some());
+        (self.view.at.ms_since(settled.at) < HANDOVER_MS && is_waiting()).then_some(settled.id)
     }
 
     /// Returns the time of the latest fact or symptom.
