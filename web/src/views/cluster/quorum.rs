@@ -26,11 +26,11 @@ impl Cx<'_> {
         let card = |(node, index): (&NodeView, usize)| {
             let rack = node.rack.as_ref().filter(|_| !has_logs && !self.is_narrow);
             let mut party = quorum::voter(node, !self.layout.is_compact && rack.is_none());
+            // A card has room for the votes or for the rack.
             if let Some(Headcount { count, voters, .. }) = Headcount::of_ballots(node) {
                 party.state =
                     format!("{} {}{}", party.state, "●".repeat(count), "○".repeat(voters.saturating_sub(count)));
-            }
-            if let Some(rack) = rack {
+            } else if let Some(rack) = rack {
                 party.state = format!("{}, rack {rack}", party.state);
             }
             let timer = self

@@ -87,7 +87,7 @@ impl Telling<'_> {
         let mut applications = self.view.applications().filter(|it| it.topology.is_none());
         let into = &applications.find(|it| it.consumer.id == reader && it.producer.transactional_id.is_some())?.into;
 
-        let text = format!("The first attempt was aborted, so read_committed consumers see no duplicate in {into}.");
+        let text = format!("With read_committed, {into} has no duplicate: the first attempt was aborted.");
         Some(self.ending(words::part(self.view, reader), text, Tone::Good))
     }
 

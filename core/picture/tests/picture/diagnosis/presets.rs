@@ -57,7 +57,7 @@ const EXPECTATIONS: [Expectation; 21] = [
     expect("Growing lag", "Add 2 consumers", 60, &["moved from"], drains_backlog),
     expect("Two zones", "Switch off rack", 14, &["the controllers need a majority"], stops_writes),
     expect("One in-sync replica", "Kill the followers", 14, &["alone now acknowledges"], relies_on_one_replica),
-    expect("Exactly once", "Crash T1", 16, &["aborted: read_committed", "see no duplicate in payments"], pays_once),
+    expect("Exactly once", "Crash T1", 16, &["aborted: read_committed", "payments has no duplicate"], pays_once),
     expect("Pipelines", "Kill T3", 16, &["T4 restored a state store"], restores_from_changelog),
     expect("Streams groups", "Kill T1", 16, &["no record to restore"], restores_nothing),
     expect("Security", "Remove P1's ACL", 3, &["TopicAuthorizationException"], denies_writes),
