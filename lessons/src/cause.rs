@@ -3,8 +3,7 @@
 
 use std::mem::discriminant;
 
-use lab_common::random;
-use lab_picture::Order as _;
+use lab_common::{order::Order as _, random};
 use lab_runtime::trace::{Event, EventKind};
 use lab_sim::{
     goal::{Evidence, Value},

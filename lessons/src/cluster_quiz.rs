@@ -20,7 +20,7 @@ mod trial;
 use std::{collections::BTreeMap, path::Path};
 
 use lab_common::id::TopicPartition;
-use lab_picture::diagnosis::Diagnosis;
+use lab_diagnosis::status::Diagnosis;
 use lab_runtime::view::ClusterView;
 use lab_sim::{goal::Value, sim::World};
 

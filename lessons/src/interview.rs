@@ -6,14 +6,13 @@ mod selection;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_picture::Order;
+use lab_common::order::Order;
 use lab_sim::sim::{Scenario, Session, World};
 use serde::{Deserialize, Serialize};
 
 pub use self::selection::{question_count, select};
-use crate::{AnsweredBy, Kind, Lesson, Progress, Scene, StepKind, Template, cluster_quiz, fork, library, quiz};
-
 pub use crate::deprecated::interview::*;
+use crate::{AnsweredBy, Kind, Lesson, Progress, Scene, StepKind, Template, cluster_quiz, fork, library, quiz};
 
 /// The interview durations that the learner can choose from, in minutes. A question with its follow-up takes about a
 /// minute and a half.

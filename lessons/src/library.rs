@@ -7,7 +7,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use lab_picture::Order;
+use lab_common::order::Order;
 
 use crate::{Diagnostic, Lesson, catalog, cluster_quiz, course_entries, merged};
 

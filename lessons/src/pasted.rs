@@ -6,8 +6,10 @@
 
 pub mod near;
 
-use lab_common::sorted::{SortedMap, SortedSet};
-use lab_picture::Order;
+use lab_common::{
+    order::Order,
+    sorted::{SortedMap, SortedSet},
+};
 
 use crate::error_pages::parts;
 

@@ -1,18 +1,15 @@
 //! Computed questions: the world is forked, the question's actions run in the fork, and the answer is evaluated there.
 //! The wrong options are the answers that known misconceptions give for the same state.
 
-use lab_common::{random, sorted::SortedSet};
-use lab_picture::Order as _;
+use lab_common::{order::Order as _, random, sorted::SortedSet};
 use lab_sim::{
     goal::{Evidence, Expr, Value},
     sim::World,
 };
 use thiserror::Error;
 
-pub use crate::fork::Reveal;
 use crate::{Kind, Lesson, Reply, Template, Variables, Words, fork::fork, markdown, model::AnsweredBy};
-
-pub use crate::deprecated::quiz::*;
+pub use crate::{deprecated::quiz::*, fork::Reveal};
 
 /// A quiz question that is ready to show, with its text, options and answer computed for one particular simulated
 /// cluster.

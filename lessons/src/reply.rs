@@ -1,6 +1,6 @@
 //! Answer formats and grading. The page and `lesson check` grade with the same function.
 
-use lab_picture::Order as _;
+use lab_common::order::Order as _;
 
 use crate::quiz::{AnswerOption, Question};
 

@@ -207,7 +207,7 @@ fn use_ui(snapshot: &Snapshot, lab: &Lab) -> UiHandle {
         let partition = round.as_ref().and_then(|round| round.partition.clone()).or_else(|| first.clone());
         let ui = Ui::new(partition.unwrap_or_else(|| TopicPartition::new("orders", 0)));
         let inspecting = round.is_some() || is_sandbox && run::are_tools_open();
-        let scene = preset.and_then(|preset| preset.scene).filter(|_| !inspecting);
+        let scene = preset.and_then(|preset| preset.aspect).map(Scene::from).filter(|_| !inspecting);
         let scene = scene.or_else(|| opening_scene(snapshot, inspecting || snapshot.live.is_some()));
         Ui { inspecting, scene, group: preset.and_then(|preset| preset.group).map(str::to_owned), ..ui }
     });

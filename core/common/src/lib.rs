@@ -6,6 +6,7 @@ pub mod checked;
 pub mod hash;
 pub mod id;
 pub mod mutations;
+pub mod order;
 pub mod part;
 pub mod pattern;
 pub mod printable;

@@ -8,7 +8,11 @@ mod wires;
 
 use std::fmt;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
+use lab_diagnosis::cluster;
 use lab_runtime::view::{ClusterView, ProcessState};
 
 pub use self::{
@@ -16,7 +20,6 @@ pub use self::{
     wires::{Wire, WireState},
 };
 use crate::{
-    Order, cluster,
     frame::Timer,
     marks,
     quorum::Headcount,

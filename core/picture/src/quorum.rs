@@ -3,13 +3,14 @@
 use std::fmt;
 
 use lab_common::id::NodeId;
+use lab_diagnosis::cluster;
 use lab_runtime::{
     trace::QuorumRole,
     view::{ClusterView, NodeView, ProcessState},
 };
 
 use crate::{
-    cluster, marks,
+    marks,
     rows::{Party, Tone},
 };
 

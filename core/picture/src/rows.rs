@@ -5,6 +5,7 @@ mod traffic;
 
 use std::{fmt, rc::Rc};
 
+pub use lab_diagnosis::Tone;
 use lab_runtime::machine::Time;
 
 pub use self::{
@@ -51,20 +52,6 @@ pub struct Party {
     pub name: String,
     pub state: String,
     pub tone: Tone,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Tone {
-    #[default]
-    Plain,
-    Good,
-    Bad,
-    Leader,
-    /// A broker that has become the leader during the step.
-    NewLeader,
-    Down,
-    /// Something that does not exist or run yet.
-    Absent,
 }
 
 #[derive(Clone, Debug, PartialEq)]

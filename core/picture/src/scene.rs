@@ -1,5 +1,7 @@
 //! The kinds of diagram.
 
+use lab_diagnosis::moves::Aspect;
+
 /// The kind of diagram that illustrates a lesson step. Each shows one aspect of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
@@ -94,5 +96,15 @@ impl Scene {
 
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|scene| scene.name() == name)
+    }
+}
+
+impl From<Aspect> for Scene {
+    fn from(aspect: Aspect) -> Self {
+        match aspect {
+            Aspect::Log => Self::Log,
+            Aspect::Group => Self::Group,
+            Aspect::Pipeline => Self::Pipeline,
+        }
     }
 }

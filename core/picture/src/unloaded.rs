@@ -2,12 +2,11 @@
 //! metadata log (`BrokerMetadataPublisher.initializeManagers`), so the picture rebuilds them from its events.
 
 use lab_common::id::TopicPartition;
+use lab_diagnosis::cluster::{brokers, headlines, is_internal};
 use lab_runtime::{
     trace::{DirectoryChange, Event, EventKind},
     view::{BrokerState, ClusterView, DirectoryFault, NodeView, RecordView, ReplicaView},
 };
-
-use crate::cluster::{brokers, headlines, is_internal};
 
 /// The leader epoch of a rebuilt log, whose broker has no role in the partition yet. A reported log may have -1.
 const NO_EPOCH: i32 = -2;

@@ -1,8 +1,7 @@
 //! Turns a template of the bank into a question: selects its variables, and confirms its outcome in forks.
 
 use fastrand::Rng;
-use lab_common::{id::TopicPartition, random};
-use lab_picture::Order as _;
+use lab_common::{id::TopicPartition, order::Order as _, random};
 use lab_sim::{
     goal::{Evidence, Expr, Value},
     sim::World,

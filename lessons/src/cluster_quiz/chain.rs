@@ -8,11 +8,11 @@
 use std::cmp::Reverse;
 
 use fastrand::Rng;
-use lab_common::{id::TopicPartition, random, time::Time};
-use lab_picture::{
-    Order as _,
-    diagnosis::{self, Diagnosis, Health},
+use lab_common::{id::TopicPartition, order::Order as _, random, time::Time};
+use lab_diagnosis::{
     narrative::Narratives,
+    status,
+    status::{Diagnosis, Health},
 };
 use lab_runtime::{metrics::LagStatus, view::ClusterView};
 use lab_sim::{goal::Evidence, sim::World};
@@ -203,7 +203,7 @@ fn diagnose(world: &World, view: &ClusterView) -> Health {
     let stopped = view.groups().into_iter().filter(|group| group.members.is_empty() && group.lag > 0);
     let lag = &Vec::from_iter(stopped.map(|group| (group.id, LagStatus::Stopped)));
 
-    let evidence = diagnosis::Evidence { events, lag, narratives: &Narratives::default(), since: Time(0) };
+    let evidence = status::Evidence { events, lag, narratives: &Narratives::default(), since: Time(0) };
     let focus = TopicPartition::new(world.scenario().topics.first().map_or("", |topic| topic.name.as_str()), 0);
     Diagnosis::without_harms(view, evidence, &focus).health
 }

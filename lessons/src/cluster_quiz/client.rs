@@ -3,7 +3,7 @@
 //! `reader_*` is the consumer or application that suffers from the problem, and `sender_*` the producer that causes it.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::diagnosis::{Health, application, security};
+use lab_diagnosis::status::{Health, application, security};
 use lab_runtime::view::{ClusterView, ConsumerView, ProcessState};
 use lab_sim::goal::Value;
 

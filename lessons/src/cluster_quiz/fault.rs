@@ -1,9 +1,9 @@
 //! Describes the faults of the servers, and one concern of the diagnosis, as variables for the bank's templates.
 
 use lab_common::id::{NodeId, NodeKind};
-use lab_picture::{
+use lab_diagnosis::{
     cluster::{brokers, controllers},
-    diagnosis::{Health, directories},
+    status::{Health, directories},
 };
 use lab_runtime::{
     trace::Names,

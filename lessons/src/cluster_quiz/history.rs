@@ -1,7 +1,7 @@
 //! What a quiz has asked so far, and which nodes of a real cluster it has had the learner kill.
 
 use lab_common::id::NodeId;
-use lab_picture::diagnosis::{Health, Problem};
+use lab_diagnosis::status::{Health, Problem};
 use lab_runtime::view::{Action, ClusterView, ProcessState};
 
 use super::{Posed, Trial};

@@ -3,11 +3,8 @@
 use std::{cmp::Reverse, fmt::Display, mem, slice};
 
 use fastrand::Rng;
-use lab_common::id::NodeId;
-use lab_picture::{
-    Order as _,
-    diagnosis::{Health, Level, Problem},
-};
+use lab_common::{id::NodeId, order::Order as _};
+use lab_diagnosis::status::{Health, Level, Problem};
 use lab_runtime::view::Action;
 use lab_sim::goal::{Evidence, Expr};
 

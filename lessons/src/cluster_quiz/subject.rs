@@ -5,9 +5,10 @@ use std::cmp::Reverse;
 use fastrand::Rng;
 use lab_common::{
     id::{NodeId, TopicPartition},
+    order::Order as _,
     random,
 };
-use lab_picture::{Order as _, cluster::headlines, diagnosis::Health};
+use lab_diagnosis::{cluster::headlines, status::Health};
 use lab_runtime::view::{ClusterView, GroupType, GroupView, InTransaction, PartitionView, ProcessState, ReplicaView};
 use lab_sim::goal::{Evidence, Value};
 

@@ -3,13 +3,10 @@
 
 use lab_common::{
     id::{NodeId, NodeKind, TopicPartition},
+    order::Order,
     sorted::SortedSet,
 };
-use lab_picture::{
-    Order,
-    nodes::Selection,
-    system::{self, System},
-};
+use lab_picture::{nodes::Selection, system, system::System};
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Fact, Value, occurrences};
 

@@ -1,8 +1,7 @@
 //! The wires between a step's rows, and the actors at their ends that no row draws.
 
-use lab_common::id::NodeKind;
+use lab_common::{id::NodeKind, order::Order};
 use lab_picture::{
-    Order,
     activity::{Channel, Content},
     frame::Flight,
     place::{Place, Spot},

@@ -2,7 +2,7 @@
 
 use std::hash::Hasher;
 
-use lab_picture::Order;
+use lab_common::order::Order;
 use lab_sim::goal::{Fact, Value};
 
 use super::{Direction, Knob, picture::duration};

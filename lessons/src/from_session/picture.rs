@@ -1,7 +1,8 @@
 //! Chooses the rows and the callouts of a step, so that its picture has what the actions touched.
 
 use lab_common::id::{NodeId, NodeKind, TopicPartition};
-use lab_picture::{Subject, cluster, narrative, rows::Tone};
+use lab_diagnosis::{Subject, cluster, narrative};
+use lab_picture::rows::Tone;
 use lab_runtime::{
     trace::Names,
     view::{Action, ClusterView},

@@ -1,10 +1,11 @@
 //! Runs a session, divides it into steps, and collects what the engine reports about each.
 
-use lab_common::{id::TopicPartition, text::count};
-use lab_picture::{
-    Order, cluster,
-    diagnosis::{self, Diagnosis, Health},
-    narrative::{self, Narrative, Narratives},
+use lab_common::{id::TopicPartition, order::Order, text::count};
+use lab_diagnosis::{
+    cluster, narrative,
+    narrative::{Narrative, Narratives},
+    status,
+    status::{Diagnosis, Health},
 };
 use lab_runtime::{
     machine::Time,
@@ -242,7 +243,7 @@ impl Run {
 
     fn diagnose(&self, view: &ClusterView, focus: &TopicPartition) -> Diagnosis {
         let evidence =
-            diagnosis::Evidence { events: &self.events, lag: &[], narratives: &self.narratives, since: self.since };
+            status::Evidence { events: &self.events, lag: &[], narratives: &self.narratives, since: self.since };
         Diagnosis::of(view, evidence, focus)
     }
 

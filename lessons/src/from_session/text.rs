@@ -1,7 +1,7 @@
 //! Writes `en.md` for the steps of a session. Every statement about the cluster is the engine's.
 
 use lab_common::text::count;
-use lab_picture::diagnosis::Health;
+use lab_diagnosis::status::Health;
 use lab_runtime::{trace::Names, view::Action};
 
 use super::{

@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use lab_picture::Order;
+use lab_common::order::Order;
 
 use super::{normalized, pairs, without_frames};
 use crate::{Words, answers::Answer, error_pages::ErrorPage};

@@ -3,7 +3,8 @@
 use std::rc::Rc;
 
 use lab_common::id::{EventId, NodeId, TopicPartition};
-use lab_picture::{Scene, Subject};
+use lab_diagnosis::Subject;
+use lab_picture::Scene;
 use yew::prelude::*;
 
 use crate::state::{model::RecordId, settings::Settings};

@@ -1,9 +1,10 @@
 //! The transfers that a picture can draw. The clock is held for no others.
 
 use lab_common::id::TopicPartition;
+use lab_diagnosis::Subject;
 
 use crate::{
-    Scene, Subject,
+    Scene,
     activity::{Channel, Transfer, is_drawn},
 };
 

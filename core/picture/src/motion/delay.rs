@@ -5,7 +5,10 @@
 
 use std::collections::VecDeque;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
 use lab_runtime::{
     machine::Time,
     trace::{Event, EventKind},
@@ -13,7 +16,7 @@ use lab_runtime::{
 };
 
 use super::Film;
-use crate::{Order, frame::HOP_MS};
+use crate::frame::HOP_MS;
 
 /// The time in which the events of all nodes reach the page, so that they can be put in order.
 const USUAL_DELAY_MS: u64 = 600;

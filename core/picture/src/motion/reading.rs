@@ -4,17 +4,17 @@
 //! narrative or explain a wait do not, because a press must be seen to work. They only keep the clock from hurrying, and
 //! prolong the next decisive flight.
 
+use lab_diagnosis::{
+    cause,
+    narrative::{Narrative, Step},
+};
 use lab_runtime::{
     machine::Time,
     trace::{Event, EventKind},
 };
 
 use super::Film;
-use crate::{
-    activity::evict,
-    cause,
-    narrative::{Narrative, Step},
-};
+use crate::activity::evict;
 
 /// The screen time of one word, at 240 words a minute.
 const WORD_MS: f64 = 250.0;

@@ -1,14 +1,14 @@
 //! The controllers, brokers and clients of a step's picture, with what each holds.
 
 use lab_common::id::NodeId;
+use lab_diagnosis::cluster;
 use lab_runtime::view::{ClusterView, DeadlineKind, Headline, NodeState, NodeView, ProcessState, ReplicaView};
 
 use super::{Contents, Control, Node, Selection};
 use crate::{
-    cluster,
     frame::Timers,
-    marks,
-    quorum::{self, Headcount},
+    marks, quorum,
+    quorum::Headcount,
     replica::Standing,
     rows::{Card, Line, Party, Tile, TileKind, Tone},
 };

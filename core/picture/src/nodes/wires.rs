@@ -1,10 +1,11 @@
 //! The connections between the nodes of a step's picture.
 
 use lab_common::id::{NodeId, TopicPartition};
+use lab_diagnosis::cluster;
 use lab_runtime::view::{ClusterView, Headline};
 
 use super::{Contents, Node};
-use crate::{activity::Channel, cluster, rows::Tone};
+use crate::{activity::Channel, rows::Tone};
 
 /// A connection, in the direction in which records travel on it.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,6 +1,7 @@
 //! The actors of a system, with their states and their state stores.
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, order::Order};
+use lab_diagnosis::status::application;
 use lab_runtime::{
     trace::{EventKind, PipelineEvent},
     view::{ApplicationPhase, ApplicationView, ClientView, ProcessState, SourceKind, StoreView},
@@ -8,8 +9,6 @@ use lab_runtime::{
 
 use super::{Actor, Source, Table, TableRow, work};
 use crate::{
-    Order,
-    diagnosis::application,
     marks,
     rows::{Party, Tone},
 };

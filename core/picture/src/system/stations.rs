@@ -1,6 +1,10 @@
 //! The partitions, queues and tables of a system, with their contents.
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
+use lab_diagnosis::status::application::topologies;
 use lab_runtime::{
     trace::{EventKind, GroupEvent, PipelineEvent, Recovery, ShareOutcome},
     view::{
@@ -11,9 +15,7 @@ use lab_runtime::{
 
 use super::{Actor, Area, Contents, Source, Station, Stored, Table, TableRow, Wire, wiring::position};
 use crate::{
-    Order,
     activity::is_drawn,
-    diagnosis::application::topologies,
     marks,
     rows::{Party, Tile, TileKind, Tone},
 };

@@ -1,6 +1,6 @@
 //! The rows that a lesson declares: messages, cards, lines, shelves, plots and bands.
 
-use lab_picture::Order;
+use lab_common::order::Order;
 use lab_sim::goal::{Expr, Value, occurrences};
 
 use super::Context;

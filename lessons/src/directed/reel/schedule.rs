@@ -1,7 +1,7 @@
 //! Gives screen time to each stop, and to the waits between them.
 
+use lab_common::order::Order;
 use lab_picture::{
-    Order,
     activity::{Channel, Content},
     frame::{Clock, Flight, HOP_MS, LONG_HOP_MS, SLIDE_MS, Schedule},
 };

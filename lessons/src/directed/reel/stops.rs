@@ -1,9 +1,7 @@
 //! The instants at which a step's clock stands still, in the order in which they play.
 
-use lab_picture::{
-    Order,
-    activity::{Channel, Content},
-};
+use lab_common::order::Order;
+use lab_picture::activity::{Channel, Content};
 use lab_runtime::machine::Time;
 
 use super::{Cue, samples::Sample};

@@ -3,9 +3,9 @@
 use std::ops::RangeInclusive;
 
 use lab_common::id::{NodeId, TopicPartition};
+use lab_diagnosis::status::application::topologies;
 use lab_picture::{
     activity::{Channel, Content, Transfer},
-    diagnosis::application::topologies,
     frame::Flight,
     place::{Place, Spot},
     system::{ROW, System},

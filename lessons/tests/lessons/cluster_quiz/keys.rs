@@ -10,14 +10,14 @@ use std::{
 };
 
 use lab_common::id::TopicPartition;
+use lab_diagnosis::{
+    narrative::Narratives,
+    status::{Diagnosis, Evidence},
+};
 use lab_lessons::{
     Lesson,
     cluster_quiz::{self, Cluster, Finding, Posed, Preferences, Target, Veto},
     quiz::{AnswerOption, Question},
-};
-use lab_picture::{
-    diagnosis::{Diagnosis, Evidence},
-    narrative::Narratives,
 };
 use lab_runtime::view::ClusterView;
 use lab_sim::{goal::Value, sim::World};

@@ -11,15 +11,15 @@ use std::{
 };
 
 use lab_common::id::TopicPartition;
+use lab_diagnosis::{
+    narrative::{HarmKind, Narratives},
+    status::{Diagnosis, Evidence, Problem},
+};
 use lab_lessons::{
     Lesson, Line,
     cluster_quiz::{self, Cluster, History, Posed, Preferences, Status, Step, Veto},
     quiz::{Question, Reveal},
     read_line,
-};
-use lab_picture::{
-    diagnosis::{Diagnosis, Evidence, Problem},
-    narrative::{HarmKind, Narratives},
 };
 use lab_runtime::{
     metrics::{LagHistory, LagStatus},

@@ -1,7 +1,7 @@
 //! Results: the running score beside a question, the answers to revise, and the result of a test or a single question.
 
+use lab_common::order::Order;
 use lab_lessons::{Entry, course_entries, interview::Turn};
-use lab_picture::Order;
 use yew::prelude::*;
 
 use super::{ViewProps, open::given};

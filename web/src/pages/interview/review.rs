@@ -1,11 +1,10 @@
 //! What is due for review: the key points that the learner did not tick, and questions of every kind.
 
-use lab_common::sorted::SortedSet;
+use lab_common::{order::Order, sorted::SortedSet};
 use lab_lessons::{
     answers::{self, EvidenceKind, KeyPoint},
     entry, is_loaded,
 };
-use lab_picture::Order;
 use yew::prelude::*;
 
 use crate::{

@@ -1,6 +1,6 @@
 //! The list of things to try: a link for each of the main presets, a menu for the others, and the hidden fault.
 
-use lab_picture::moves::{PRESETS, Preset};
+use lab_diagnosis::moves::{PRESETS, Preset};
 use yew::prelude::*;
 
 use crate::{

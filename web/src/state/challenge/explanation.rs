@@ -2,9 +2,8 @@
 //!
 //! A position is the index of an event, or the number of events for the end of the round.
 
-use lab_common::sorted::SortedSet;
+use lab_common::{order::Order, sorted::SortedSet};
 use lab_grader::report::{Event, EventKind, Lane, Place, RoundReport, Step, Violation};
-use lab_picture::Order;
 
 const MAX_STEPS: usize = 40;
 const MAX_CAUSES: usize = 20;

@@ -1,6 +1,6 @@
 //! A suggested move that waits for its moment. What it does then are ordinary actions, so a link replays them.
 
-use lab_picture::moves::{Deferred, Moment};
+use lab_diagnosis::moves::{Deferred, Moment};
 use lab_runtime::machine::Time;
 
 use super::{Lab, State};

@@ -3,9 +3,10 @@
 use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
-use lab_picture::{
-    diagnosis::{Diagnosis, Evidence},
-    moves::{self, Move},
+use lab_diagnosis::{
+    moves,
+    moves::Move,
+    status::{Diagnosis, Evidence},
 };
 use lab_runtime::view::ClusterView;
 

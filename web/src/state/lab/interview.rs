@@ -6,14 +6,13 @@ mod selection;
 
 use std::rc::Rc;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, order::Order as _};
 use lab_lessons::{
     Kind, Lesson, Part, Scene, SceneStep, StepKind, Template,
     answers::{self, Answer as ModelAnswer},
     cluster_quiz, directed,
     interview::{self, Item, Turn},
 };
-use lab_picture::Order as _;
 
 use super::{ActiveQuestion, DirectedView, course::Course};
 use crate::state::{

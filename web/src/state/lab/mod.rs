@@ -41,11 +41,9 @@ use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
 use lab_common::id::EventId;
+use lab_diagnosis::moves::Moment;
 use lab_lessons::{Entry, Scene};
-use lab_picture::{
-    frame::{Frame, PaceLabel},
-    moves::Moment,
-};
+use lab_picture::frame::{Frame, PaceLabel};
 use lab_runtime::{
     machine::Time,
     trace::Event,

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::sorted::SortedMap;
-use lab_picture::diagnosis::trend;
+use lab_diagnosis::status::trend;
 use lab_runtime::{
     metrics::{LagHistory, LagStatus},
     view::{ClusterView, GroupView},

@@ -1,13 +1,12 @@
 //! The choice of what the strip under the picture tells: at most two narratives, or one beside the learner's record or the votes.
 
 use lab_common::id::{EventId, TopicPartition};
-use lab_lessons::Part;
-use lab_picture::{
+use lab_diagnosis::{
     Subject,
-    motion::Stage,
     narrative::{Narrative, Step},
-    rows::Tone,
 };
+use lab_lessons::Part;
+use lab_picture::{motion::Stage, rows::Tone};
 use lab_runtime::machine::Time;
 
 use super::{Lab, Snapshot};

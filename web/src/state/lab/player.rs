@@ -2,13 +2,12 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, order::Order};
+use lab_diagnosis::{Subject, narrative::Narratives};
 use lab_picture::{
-    Order, Subject,
     activity::Channel,
     frame::{Focus, Frame},
     motion::{Delay, Film, Source},
-    narrative::Narratives,
 };
 use lab_runtime::{
     machine::Time,

@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell, RefMut};
 
-use lab_picture::moves::Preset;
+use lab_diagnosis::moves::Preset;
 use lab_runtime::{machine::Time, view::Action};
 
 use super::{Lab, Snapshot, autosave::Autosave, open::SEED, round::ReplayedRound, run_until::RunTarget};

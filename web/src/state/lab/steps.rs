@@ -5,9 +5,8 @@ use std::{
     hash::{DefaultHasher, Hash, Hasher},
 };
 
-use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_common::{id::NodeId, order::Order, sorted::SortedMap};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
-use lab_picture::Order;
 use lab_runtime::{machine::Time, view::Action};
 
 use super::{course::Course, moves::MoveReply};

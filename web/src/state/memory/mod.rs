@@ -15,16 +15,17 @@ mod status;
 
 use std::{cell::Cell, collections::BTreeMap};
 
-use gloo::events::EventListener;
-use lab_common::sorted::{SortedMap, SortedSet};
-use lab_picture::Order;
-use serde::{Deserialize, Serialize};
-use yew::prelude::*;
-
 pub(crate) use answer::{Answer, HIDDEN_FAULT, Origin, Scoring};
 pub(crate) use attempt::{Clock, InterviewAttempt, Outcome};
+use gloo::events::EventListener;
+use lab_common::{
+    order::Order,
+    sorted::{SortedMap, SortedSet},
+};
 pub(crate) use readiness::{RECENT, Readiness, SOLID, Standing, Topic, level_gap};
+use serde::{Deserialize, Serialize};
 pub(crate) use status::Status;
+use yew::prelude::*;
 
 use crate::base::{
     lenient::{Object, to_json},

@@ -4,8 +4,8 @@
 //! with its latest answer, so repeating one question is not enough, and old mistakes drop out with practice. Correcting a
 //! mistake within a day does not count, because its verdict showed the answer.
 
+use lab_common::order::Order;
 use lab_lessons::interview::{LEVELS, modules};
-use lab_picture::Order;
 
 use super::{Answer, Memory, Scoring};
 

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::DateTime;
-use lab_common::sorted::SortedMap;
-use lab_picture::Order;
+use lab_common::{order::Order, sorted::SortedMap};
 use rs_fsrs::{Card, FSRS, Rating};
 
 use super::{Answer, Memory};

@@ -1,7 +1,7 @@
 //! Several log directories (KIP-858) in words, and the moves between them.
 
 use lab_common::id::NodeId;
-pub(crate) use lab_picture::diagnosis::directories::{moving, numbered};
+pub(crate) use lab_diagnosis::status::directories::{moving, numbered};
 use lab_runtime::view::{Action, BrokerView, ClusterView, DirectoryView, ReplicaView};
 
 use super::{brokers, count, tiered};

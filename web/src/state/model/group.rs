@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::Order;
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
 use lab_runtime::{
     machine::Time,
     metrics::LagStatus,

@@ -22,7 +22,7 @@ mod transaction;
 
 use lab_common::id::NodeId;
 pub(crate) use lab_common::text::count;
-pub(crate) use lab_picture::{
+pub(crate) use lab_diagnosis::{
     cluster::{brokers, controllers, headlines, is_down, is_internal, is_internal_topic, list, runs},
     reconciliation,
 };

@@ -1,7 +1,7 @@
 //! The page's model of a secured cluster: each client's identity, error and byte rate, and the ACLs and quotas.
 
 use lab_common::id::NodeId;
-pub(crate) use lab_picture::diagnosis::security::{access, error};
+pub(crate) use lab_diagnosis::status::security::{access, error};
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
     trace::{Event, EventKind},

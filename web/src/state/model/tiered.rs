@@ -1,7 +1,7 @@
 //! Tiered storage (KIP-405) in words: a replica's two tiers, and the faults of the object store.
 
 use lab_common::id::TopicPartition;
-use lab_picture::diagnosis::tiered::{backlog, leaders};
+use lab_diagnosis::status::tiered::{backlog, leaders};
 use lab_runtime::view::{ClusterView, RemoteStorageFault, RemoteStorageView, ReplicaView};
 
 use super::count;

@@ -6,7 +6,7 @@ mod part;
 mod processors;
 
 use gloo::timers::callback::Timeout;
-use lab_picture::moves::{PRESETS, Preset};
+use lab_diagnosis::moves::{PRESETS, Preset};
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
 //! The partitions of a group's member. The group that is the subject shows all of them, and marks those that have moved.
 
-use lab_common::id::NodeId;
-use lab_picture::{Order, activity::Mark};
+use lab_common::{id::NodeId, order::Order};
+use lab_picture::activity::Mark;
 use lab_runtime::trace::Names;
 use yew::prelude::*;
 

@@ -4,7 +4,7 @@ mod acks;
 mod topic;
 
 use lab_common::id::NodeId;
-use lab_picture::moves;
+use lab_diagnosis::moves;
 use lab_runtime::{command::ConsumerCommand, view::Action};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;

@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use lab_picture::{Order, marks};
+use lab_common::order::Order;
+use lab_picture::marks;
 use lab_runtime::view::{ConsumerView, ReplicaView};
 use yew::prelude::*;
 

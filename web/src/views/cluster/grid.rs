@@ -1,8 +1,9 @@
 //! The map's grid, in which brokers are columns and partitions are rows.
 
 use lab_common::id::{NodeId, TopicPartition};
+use lab_diagnosis::Subject;
 use lab_lessons::Scene;
-use lab_picture::{Subject, activity::Mark, place::Place};
+use lab_picture::{activity::Mark, place::Place};
 use lab_runtime::view::{Headline, NodeView};
 use yew::prelude::*;
 

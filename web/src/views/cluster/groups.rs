@@ -1,6 +1,10 @@
 //! Consumer groups: each member, with the partitions that it reads and their lag.
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
+use lab_diagnosis::Subject;
 use lab_lessons::{
     Scene,
     directed::{
@@ -8,7 +12,7 @@ use lab_lessons::{
         picture::{Party, Tone},
     },
 };
-use lab_picture::{Order, Subject, activity::Channel, place::Place};
+use lab_picture::{activity::Channel, place::Place};
 use lab_runtime::{
     metrics::LagStatus,
     view::{Action, ConsumerView, DeadlineKind, GroupType, ProcessState},

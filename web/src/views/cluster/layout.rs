@@ -1,6 +1,6 @@
 //! The sizes of the map. They depend on the window, the subject and the numbers of brokers and partitions.
 
-use lab_picture::Subject;
+use lab_diagnosis::Subject;
 
 /// The widths of the producers' and the groups' columns with the gaps for their wires, and of the partitions' names.
 pub(super) const PRODUCERS_PX: f64 = 196.0;

@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
 use lab_lessons::{
     Scene,
     directed::{
@@ -12,12 +15,7 @@ use lab_lessons::{
         },
     },
 };
-use lab_picture::{
-    Order,
-    activity::Mark,
-    place::Place,
-    replica::{self, Standing},
-};
+use lab_picture::{activity::Mark, place::Place, replica, replica::Standing};
 use lab_runtime::{
     trace::EventKind,
     view::{ConsumerView, DeliveryState, Headline, RecordView, ReplicaView},

@@ -39,9 +39,9 @@ mod wiring;
 use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
+use lab_diagnosis::Subject;
 use lab_lessons::{Lesson, Part, Scene};
 use lab_picture::{
-    Subject,
     activity::History,
     frame::{Frame, Timers},
     motion::Film,

@@ -1,10 +1,7 @@
 //! The controllers: a row above the map or, when the quorum is selected, the whole stage with their metadata logs.
 
-use lab_picture::{
-    Order, Scene, marks,
-    place::Place,
-    quorum::{self, Headcount},
-};
+use lab_common::order::Order;
+use lab_picture::{Scene, marks, place::Place, quorum, quorum::Headcount};
 use lab_runtime::view::{ClusterView, ControllerView, DeadlineKind, NodeView, ProcessState};
 use yew::prelude::*;
 

@@ -2,11 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_picture::{
-    activity::{Channel, Transfer},
-    diagnosis::Level,
-    moves::Move,
-};
+use lab_diagnosis::{moves::Move, status::Level};
+use lab_picture::activity::{Channel, Transfer};
 use lab_runtime::{trace::Names, view::ClusterView};
 use yew::prelude::*;
 

@@ -3,7 +3,8 @@
 use std::mem::discriminant;
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::{Scene, Subject, activity::Channel, frame::Timer};
+use lab_diagnosis::Subject;
+use lab_picture::{Scene, activity::Channel, frame::Timer};
 use lab_runtime::{machine::Time, view::Headline};
 use yew::prelude::*;
 

@@ -1,8 +1,7 @@
 //! The choice of the picture's wires, and what pressing one does.
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, order::Order};
 use lab_picture::{
-    Order,
     activity::{Channel, Mark, NOBODY},
     frame::Focus,
 };

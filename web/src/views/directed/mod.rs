@@ -18,7 +18,7 @@ mod traffic;
 
 use std::rc::Rc;
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, order::Order};
 use lab_lessons::{
     Part,
     directed::{
@@ -27,7 +27,6 @@ use lab_lessons::{
     },
 };
 use lab_picture::{
-    Order,
     frame::{Flight, Frame},
     place::Spot,
 };

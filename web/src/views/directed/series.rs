@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
+use lab_common::order::Order;
 use lab_lessons::directed::picture::{Band, Body, Note, Period, Plot, Row, Shade, duration};
-use lab_picture::Order;
 use yew::prelude::*;
 
 use super::{Cx, geometry::text_width};

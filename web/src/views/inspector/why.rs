@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::cause;
+use lab_diagnosis::cause;
 use lab_runtime::{
     trace::{DirectoryChange, Event, EventKind, Names, TieredChange},
     view::ClusterView,

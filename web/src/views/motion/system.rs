@@ -1,7 +1,7 @@
 //! The wires of a system. All lie in the space between its actors and its stations, and its flights follow them.
 
+use lab_common::order::Order;
 use lab_picture::{
-    Order,
     frame::{Flight, Frame},
     place::Place,
     system::System,

@@ -1,9 +1,13 @@
 //! The directories scene (KIP-858): each broker's log directories, with the replicas that they hold.
 
-use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::Order;
-use lab_runtime::trace::{DirectoryChange, EventKind};
-use lab_runtime::view::{Action, BrokerView, DirectoryFault, DirectoryView, NodeView, ProcessState, ReplicaView};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
+use lab_runtime::{
+    trace::{DirectoryChange, EventKind},
+    view::{Action, BrokerView, DirectoryFault, DirectoryView, NodeView, ProcessState, ReplicaView},
+};
 use yew::prelude::*;
 
 use super::{

@@ -3,9 +3,8 @@
 mod axis;
 mod segments;
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, order::Order};
 use lab_lessons::Part;
-use lab_picture::Order;
 use lab_picture::{activity::Channel, place::Place};
 use lab_runtime::view::{
     Action, NodeView, PartitionView, ProcessState, RemoteOperation, RemoteStorageFault, RemoteStorageView, ReplicaView,

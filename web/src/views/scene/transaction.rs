@@ -4,8 +4,10 @@
 mod coordinator;
 mod partition;
 
-use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::Order;
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order,
+};
 use lab_picture::activity::Channel;
 use lab_runtime::view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView, TransactionView};
 use yew::prelude::*;

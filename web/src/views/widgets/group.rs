@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
+use lab_common::order::Order;
 use lab_lessons::Part;
-use lab_picture::Order;
 use lab_runtime::{
     metrics::LagStatus,
     view::{ClusterView, GroupType},

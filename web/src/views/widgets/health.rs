@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use gloo::events::{EventListener, EventListenerOptions};
 use lab_common::id::TopicPartition;
-use lab_picture::diagnosis::Level;
+use lab_diagnosis::status::Level;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

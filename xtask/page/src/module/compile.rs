@@ -60,7 +60,7 @@ fn neutral_paths(sh: &Shell) -> Result<String> {
 /// would slow down the first build, which is the only one that most users make.
 fn incremental_settings() -> Vec<String> {
     let mut arguments = Vec::new();
-    for package in ["lab-web", "lab-lessons", "lab-picture"] {
+    for package in ["lab-web", "lab-lessons", "lab-picture", "lab-diagnosis"] {
         for setting in ["incremental=true", "codegen-units=32"] {
             arguments.push(format!("--config=profile.wasm-quick.package.{package}.{setting}"));
         }

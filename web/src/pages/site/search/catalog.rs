@@ -1,5 +1,6 @@
 //! Everything that search can find, as items with weighted phrases.
 
+use lab_diagnosis::moves::{PRESETS, Preset};
 use lab_lessons::{
     Entry,
     answers::Answer,
@@ -10,8 +11,6 @@ use lab_lessons::{
     merged,
     worked_designs::WorkedDesign,
 };
-
-use lab_picture::moves::{PRESETS, Preset};
 
 use crate::{
     base::route::{SANDBOX, design_address},

@@ -2,8 +2,8 @@
 //! is ranked by the variant that suits it best. The page on an error message that the query contains comes before all
 //! of them. Without such a page, search adds the pages that quote the query, and near misses.
 
+use lab_common::order::Order;
 use lab_lessons::{Entry, answers::Answer, pasted::near};
-use lab_picture::Order;
 
 use super::{
     catalog::{self, Item, Kind, Phrase, Source},
@@ -242,11 +242,11 @@ fn count_matches(query: &[Token], text: &str) -> usize {
 mod tests {
     use std::sync::LazyLock;
 
+    use lab_diagnosis::moves::PRESETS;
     use lab_lessons::{answers, course_entries, error_pages, handbook, worked_designs};
     use wasm_bindgen_test::{console_log, wasm_bindgen_test as test};
 
     use super::*;
-    use lab_picture::moves::PRESETS;
 
     static INDEX: LazyLock<Index> = LazyLock::new(|| {
         let answers = answers::parse(include_str!("../../../../../lessons/asked.md")).unwrap();

@@ -3,12 +3,12 @@
 //! If the cluster was live or is no longer stored, or the question no longer exists, a related question takes its place.
 //! Its answer is stored under the original question, so that every review can be completed.
 
+use lab_common::order::Order;
 use lab_lessons::{
     Kind, Lesson, answers, cluster_quiz,
     directed::{self, Direction},
     interview::{Item, Round, Turn},
 };
-use lab_picture::Order;
 
 use super::Interview;
 use crate::{

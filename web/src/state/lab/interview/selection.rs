@@ -1,11 +1,11 @@
 //! Downloads and selects the questions of a new interview, or of the practice of weak topics.
 
+use lab_common::order::Order;
 use lab_lessons::{
     Kind, answers, cluster_quiz, course_entries,
     interview::{self, InterviewOptions, Round, Turn},
     lessons,
 };
-use lab_picture::Order;
 use wasm_bindgen_futures::spawn_local;
 use yew::Callback;
 

@@ -1,7 +1,7 @@
 //! The flags that show how far each reader has read the only log.
 
+use lab_common::order::Order;
 use lab_picture::{
-    Order,
     activity::Channel,
     tiers::{Actor, Supply},
 };
