@@ -103,13 +103,13 @@ fn released_lists(catalog: &Catalog) -> String {
     let mut designs = String::new();
     for Design { name, title, summary, terms, .. } in &catalog.designs {
         designs += &format!(
-            "crate::design::Listing {{ name: {name:?}, title: {title:?}, summary: {summary:?}, terms: &{terms:?} }},\n"
+            "crate::interview::design::Listing {{ name: {name:?}, title: {title:?}, summary: {summary:?}, terms: &{terms:?} }},\n"
         );
     }
 
     format!(
         "pub(crate) const RELEASED_LIST: &[Entry] = &[\n{lessons}];\n\
-         pub(crate) const RELEASED_LISTINGS: &[crate::design::Listing] = &[\n{designs}];\n"
+         pub(crate) const RELEASED_LISTINGS: &[crate::interview::design::Listing] = &[\n{designs}];\n"
     )
 }
 

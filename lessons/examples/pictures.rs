@@ -6,8 +6,10 @@
 use std::{error::Error, path::Path, process::ExitCode};
 
 use lab_lessons::{
-    Lesson, LessonFiles, course,
-    directed::{self, Take},
+    Lesson, LessonFiles,
+    check::{Rules, check_steps},
+    course, step,
+    step::Take,
 };
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
@@ -19,7 +21,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mistakes = match Lesson::read(&LessonFiles::open(directory)?) {
         Ok(lesson) => {
             print_steps(&lesson, args.iter().any(|arg| arg == "--events")).unwrap_or_else(|why| println!("{why}"));
-            directed::mistakes(&lesson)
+            check_steps(Rules::Course, &lesson)
         }
         Err(mistakes) => mistakes,
     };
@@ -30,9 +32,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
 fn print_steps(lesson: &Lesson, has_events: bool) -> Result<(), String> {
     let mut takes = Vec::new();
     for (index, step) in lesson.steps.iter().enumerate() {
-        let direction = directed::of(step).ok_or("the lesson is not directed")?;
+        let direction = step::of(step).ok_or("the lesson is not directed")?;
         println!("==== {}", step.name);
-        directed::takes_up_to(lesson, index, &mut takes)?;
+        step::takes_up_to(lesson, index, &mut takes)?;
         if let Some(play) = &direction.play {
             let solution = play.knobs.iter().map(|knob| knob.solution.clone()).collect();
             for values in [direction.starting_knobs(), solution] {

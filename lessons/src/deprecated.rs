@@ -1,6 +1,6 @@
 //! Names of earlier releases, kept as aliases and wrappers. Each module below is re-exported where its names used to be.
 
-use crate::{Template, fill::Variables, model::Lesson, stand_in::StandIn};
+use crate::{Lesson, StandIn, Template, Variables};
 
 impl Variables {
     #[deprecated(since = "0.3.0", note = "renamed to `fill_known_sentences`")]
@@ -61,4 +61,19 @@ pub(crate) mod quiz {
     pub type Offer = crate::quiz::AnswerOption;
     #[deprecated(since = "0.3.0", note = "renamed to `QuestionError`")]
     pub use crate::quiz::QuestionError as Unasked;
+}
+
+pub(crate) mod step {
+    use crate::{Diagnostic, Lesson, check};
+
+    #[deprecated(since = "0.8.0", note = "use `check::check_steps`")]
+    pub fn mistakes(lesson: &Lesson) -> Vec<Diagnostic> {
+        check::check_steps(check::Rules::Course, lesson)
+    }
+
+    /// Returns the free steps of `lesson` that moving every knob to its far end solves.
+    #[deprecated(since = "0.7.0", note = "a remedy may be free, so such a step is not a mistake")]
+    pub fn trivial_free_steps(lesson: &Lesson) -> Vec<Diagnostic> {
+        check::knobs::trivial_free_steps(lesson)
+    }
 }

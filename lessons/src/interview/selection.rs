@@ -6,7 +6,11 @@ use fastrand::Rng;
 use lab_common::{random, sorted::SortedMap};
 
 use super::{InterviewOptions, Round, Turn};
-use crate::{Lesson, Template, answers::Answer, cluster_quiz};
+use crate::{
+    format::model::{Lesson, Template},
+    interview::answers::Answer,
+    questions::cluster_quiz,
+};
 
 /// A question that could be selected for a practice interview. `Open` is an open-ended question from `asked.md`, with
 /// its model answer. `Computed` is a lesson's quiz question.
@@ -187,7 +191,10 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::{answers, course_entries, interview::modules, lessons};
+    use crate::{
+        course::{catalog::course_entries, library::lessons},
+        interview::{answers, modules},
+    };
 
     fn module(turn: &Turn) -> &'static str {
         match turn {

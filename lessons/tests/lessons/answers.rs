@@ -22,7 +22,7 @@ fn broken_references(answer: &Answer) -> Vec<String> {
             let step = lesson.steps.iter().find(|step| step.name == *name);
             match kind {
                 EvidenceKind::Simulated => step.is_some_and(|it| {
-                    let is_free = lab_lessons::directed::of(it).is_some_and(|direction| direction.play.is_some());
+                    let is_free = lab_lessons::step::of(it).is_some_and(|direction| direction.play.is_some());
                     is_free || matches!(it.kind, StepKind::Act | StepKind::Observe)
                 }),
                 EvidenceKind::Text => step.is_some(),

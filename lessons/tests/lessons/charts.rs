@@ -3,13 +3,12 @@
 use std::{collections::BTreeMap, rc::Rc};
 
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles,
-    directed::{
-        self, Take,
+    FOLDERS, Lesson, LessonFiles, lesson, step,
+    step::{
+        Take,
         picture::{Band, Body, Shade, Tone, Traffic},
         reel::Reel,
     },
-    lesson,
 };
 
 /// Returns the files of `scaling-out` with `from` replaced by `to`.
@@ -22,7 +21,7 @@ fn edited(from: &str, to: &str) -> LessonFiles {
 
 fn takes(lesson: &Lesson, last_step: usize) -> Vec<Rc<Take>> {
     let mut takes = Vec::new();
-    directed::takes_up_to(lesson, last_step, &mut takes).expect("the steps run");
+    step::takes_up_to(lesson, last_step, &mut takes).expect("the steps run");
     takes
 }
 
@@ -49,7 +48,7 @@ fn a_state_has_one_colour_in_the_whole_course_and_differs_from_the_next() {
         let lesson = Lesson::read(files).expect("a lesson");
         let mut takes = takes(&lesson, lesson.steps.len() - 1);
         for (index, step) in lesson.steps.iter().enumerate() {
-            if let Some(direction) = directed::of(step).filter(|it| it.play.is_some()) {
+            if let Some(direction) = step::of(step).filter(|it| it.play.is_some()) {
                 takes.push(Take::of_try(&lesson, index, &direction.starting_knobs()).expect("a try").into());
             }
         }

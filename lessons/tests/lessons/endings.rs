@@ -1,11 +1,7 @@
 //! Tests that a prediction's picture does not depend on its outcome, and that "Show me" starts without earlier faults.
 
 use lab_core::view::ProcessState;
-use lab_lessons::{
-    Lesson, LessonFiles,
-    directed::{self, Take},
-    lesson,
-};
+use lab_lessons::{Lesson, LessonFiles, lesson, step, step::Take};
 
 const PREDICTION: &str = r#"
 [start]
@@ -58,7 +54,7 @@ fn predictions_that_differ_only_in_their_outcome_look_the_same_until_they_start(
         let lesson = Lesson::read(&LessonFiles { name: "payments", lesson: text, words: WORDS, quiz: "" });
         let lesson = lesson.expect("a lesson");
         let mut takes = Vec::new();
-        directed::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
+        step::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
 
         let take = &takes[0];
         let premise = &take.premise.progress;
@@ -79,7 +75,7 @@ fn show_me_starts_without_the_faults_of_the_steps() {
     let lesson = lesson("kill-the-leader").expect("a lesson");
     let step = lesson.steps.len() - 2;
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, step, &mut takes).expect("the steps run");
+    step::takes_up_to(&lesson, step, &mut takes).expect("the steps run");
     let down =
         |take: &Take| take.ending.world.view().nodes.iter().filter(|it| it.process == ProcessState::Down).count();
     assert_eq!(down(takes.last().expect("a take")), 1, "the steps leave a broker stopped");

@@ -1,10 +1,7 @@
 //! The row of nodes: its votes, majorities, positions and wires follow the engine.
 
 use lab_common::id::NodeId;
-use lab_lessons::{
-    directed::{self, picture::Body},
-    lesson,
-};
+use lab_lessons::{lesson, step, step::picture::Body};
 use lab_picture::{
     activity::Channel,
     nodes::{Contents, Nodes, Selection, WireState},
@@ -17,7 +14,7 @@ fn drawn(name: &str, step: &str) -> [Nodes; 2] {
     let lesson = lesson(name).expect("a lesson");
     let index = lesson.steps.iter().position(|it| it.name == step).expect("a step");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, index, &mut takes).expect("the steps run");
+    step::takes_up_to(&lesson, index, &mut takes).expect("the steps run");
 
     let take = takes.last().expect("a take");
     [(&take.premise, false), (&take.ending, true)].map(|(moment, has_started)| {

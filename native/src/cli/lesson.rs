@@ -21,11 +21,7 @@ use std::{
 
 use clap::{Args, Subcommand};
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles,
-    check::{self, Rules},
-    course, coverage, directed,
-    exercise::{self, Exercise},
-    merged,
+    FOLDERS, Lesson, LessonFiles, check, check::Rules, course, coverage, exercise, exercise::Exercise, merged, step,
 };
 use lab_sim::{
     goal::{Words, vocabulary},
@@ -478,7 +474,7 @@ fn run_check(args: &CheckArgs) -> Outcome {
             report.troubles.extend(directory.into_iter().flat_map(|directory| images::mistakes(directory, &lesson)));
             report.troubles.extend(read_exercise(directory, &lesson).err().unwrap_or_default());
             if is_built_in {
-                report.troubles.extend(directed::unchecked_claims(&lesson).iter().map(ToString::to_string));
+                report.troubles.extend(step::unchecked_claims(&lesson).iter().map(ToString::to_string));
             }
         }
         let source = Path::new(SOURCES).join(folder.name);

@@ -7,7 +7,7 @@
 //! the picture must fit above the buttons. Each step is also played on a stepped clock: a record must be seen on its
 //! way into a log or lane. On a laptop and on a phone, that way must be short between rows, and elsewhere follow a wire.
 
-use lab_lessons::{Lesson, course, directed, lessons};
+use lab_lessons::{Lesson, course, lessons, step};
 
 use crate::{
     learner::{GOALS, Learner, PRIMARY, set_speed},
@@ -73,18 +73,18 @@ async fn walk(first: usize) {
         names => names.split(',').any(|name| name == lesson.name),
     };
     let mut found = Vec::new();
-    for lesson in lessons().into_iter().filter(directed::is_directed).filter(is_chosen).skip(first).step_by(2) {
+    for lesson in lessons().into_iter().filter(step::is_directed).filter(is_chosen).skip(first).step_by(2) {
         page.goto(&server.url(&format!("/#lesson={}", lesson.name))).await;
         let learner = Learner::begin(&page, &lesson.name, 1280).await;
         for (index, step) in lesson.steps[..lesson.steps.len() - 1].iter().enumerate() {
             let place = format!("{}, step {}", lesson.name, step.name);
             found.extend(faults(&page, &place, LAYOUT).await);
             learner.complete(index).await;
-            if directed::of(step).is_some_and(|direction| direction.has_subject()) {
+            if step::of(step).is_some_and(|direction| direction.has_subject()) {
                 found.extend(motion_faults(&page, &place).await);
             }
             found.extend(faults(&page, &format!("{place}, at its end"), LAYOUT).await);
-            if directed::of(step).is_some_and(|direction| direction.lender.is_some()) {
+            if step::of(step).is_some_and(|direction| direction.lender.is_some()) {
                 page.press_button("Show me").await;
                 page.until("the lesson's picture", "!!document.querySelector('.dr-stage .dr-row')", |it| it == true)
                     .await;

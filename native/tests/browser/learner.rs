@@ -5,7 +5,7 @@ use lab_core::{
     trace::Event,
     view::{Action, ClusterView},
 };
-use lab_lessons::{Lesson, Line, Progress, Step, StepKind, directed, lesson};
+use lab_lessons::{Lesson, Line, Progress, Step, StepKind, lesson, step};
 use serde_json::{Value, json};
 
 use crate::page::Page;
@@ -55,7 +55,7 @@ impl<'a> Learner<'a> {
     /// Performs the lesson step at `index` as a learner would, and waits until the page's primary button reads "Next".
     pub async fn complete(&self, index: usize) {
         let (page, step) = (self.page, &self.lesson.steps[index]);
-        let direction = directed::of(step);
+        let direction = step::of(step);
         match step.kind {
             StepKind::Observe if direction.is_some() => {
                 self.perform(direction.is_some_and(|it| it.is_prediction())).await

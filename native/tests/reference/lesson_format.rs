@@ -52,7 +52,7 @@ fn the_page_lists_every_key() {
 /// Returns the table of the scenes, each with the first sentence of its doc comment and with its parts.
 fn scenes() -> String {
     let variants = read("core/picture/src/scene.rs");
-    let arms = read("lessons/src/scene.rs");
+    let arms = read("lessons/src/format/scene.rs");
     let rows = Scene::ALL.map(|scene| {
         let [comment] = find_all(&variants, &format!(r"((?: +///.*\n)+) +{scene:?},"))[0];
         let [subject] = find_all(comment, r"/// Shows ([^.\n]+)\.")[0];

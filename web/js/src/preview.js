@@ -1,4 +1,4 @@
-// Shows the text of a linked lesson while the module downloads. lessons/src/words.rs defines the text's format.
+// Shows the text of a linked lesson while the module downloads. lessons/src/format/words.rs defines the text's format.
 // This file is served as it is, without bundling.
 
 /** @typedef {{ title: string, summary: string, heading: string, paragraphs: string[] }} Preview */

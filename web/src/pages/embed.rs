@@ -2,10 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{
-    Lesson, Part, StepKind, Variables,
-    directed::{self, Captions},
-};
+use lab_lessons::{Lesson, Part, StepKind, Variables, step, step::Captions};
 use lab_runtime::machine::Time;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -95,7 +92,7 @@ fn step_picture(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>, lesson: &Lesson, course: &
         let has_status = highlights.is_empty() && !snapshot.shows_only_metrics();
         return html! { <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} scene={Some(course.scene.scene)} partition={about} {highlights} {has_status} /> };
     };
-    let parts = lesson.steps[directed::pictured_step(lesson, course.step)].scene.iter().flat_map(|it| &it.highlight);
+    let parts = lesson.steps[step::pictured_step(lesson, course.step)].scene.iter().flat_map(|it| &it.highlight);
     let highlights: Vec<Part> = parts.map(|part| Part::parse(&view.variables.fill(part))).collect();
     html! {
         <>
@@ -142,8 +139,8 @@ fn step_text(lesson: &Lesson, course: &CourseView, is_over: bool) -> Html {
 /// Returns a sentence with the settings that solve the free step with the index `step`, which its picture shows.
 pub(crate) fn solution(lesson: &Lesson, step: usize) -> Option<String> {
     let captions = Captions::of(lesson, step);
-    let knobs = &directed::of(&lesson.steps[step])?.play.as_ref()?.knobs;
-    let setting = |knob: &directed::Knob| {
+    let knobs = &step::of(&lesson.steps[step])?.play.as_ref()?.knobs;
+    let setting = |knob: &step::Knob| {
         format!("{}: **{}**", captions.first("knob", &knob.name), captions.knob(knob, &knob.solution).replace('`', ""))
     };
     Some(format!("The picture shows one solution. {}.", Vec::from_iter(knobs.iter().map(setting)).join("; ")))

@@ -26,7 +26,7 @@ const REEXPORTED: [&str; 9] = [
 ];
 
 /// The modules that are public only for the page and the binary, as (crate, module). Like the inner crates, they may change.
-const INTERNAL: [(&str, &str); 8] = [
+const INTERNAL: [(&str, &str); 17] = [
     ("lab_lessons", "citation"),
     ("lab_lessons", "cluster_quiz"),
     ("lab_lessons", "directed"),
@@ -34,7 +34,17 @@ const INTERNAL: [(&str, &str); 8] = [
     ("lab_lessons", "from_session"),
     ("lab_lessons", "markdown"),
     ("lab_lessons", "pasted"),
+    ("lab_lessons", "step"),
     ("lab_lessons", "worked_designs"),
+    // These are listed under their paths at the crate's root.
+    ("lab_lessons::course", "glossary"),
+    ("lab_lessons::course", "merged"),
+    ("lab_lessons::interview", "answers"),
+    ("lab_lessons::interview", "coverage"),
+    ("lab_lessons::interview", "design"),
+    ("lab_lessons::handbook", "error_pages"),
+    ("lab_lessons::handbook", "pasted"),
+    ("lab_lessons::handbook", "worked_designs"),
 ];
 
 pub(super) fn names() -> Result<Names> {

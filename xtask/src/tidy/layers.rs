@@ -1,9 +1,12 @@
-//! The order of the layers in `web/src` and `native/src`.
+//! The order of the layers in `lessons/src`, `web/src` and `native/src`.
+
+use std::path::Path;
 
 use proc_macro2::{TokenStream, TokenTree};
 
 /// The modules of each crate, lowest first. A module may import only itself and those before it.
-const ORDERS: [(&str, &str); 2] = [
+const ORDERS: [(&str, &str); 3] = [
+    ("lessons/src/", "deprecated format course run questions step interview handbook authoring lib"),
     (
         "web/src/",
         "base \
@@ -22,13 +25,32 @@ const ORDERS: [(&str, &str); 2] = [
     ),
 ];
 
+/// The imports that lead upwards nevertheless, as (file or directory, the modules that it may import).
+const EXCEPTIONS: [(&str, &str); 11] = [
+    // A lesson is read whole, with the types and the rules of each part that it has.
+    ("lessons/src/format/model", "course run questions step interview"),
+    ("lessons/src/format/raw", "step/raw"),
+    ("lessons/src/format/scene", "step"),
+    ("lessons/src/format/words", "step/read"),
+    ("lessons/src/format/line", "run/alert"),
+    ("lessons/src/format/exercise", "course"),
+    // The course's lists include the design exercises and the bank of "Quiz me".
+    ("lessons/src/course/catalog", "interview/design"),
+    ("lessons/src/course/library", "questions/cluster_quiz"),
+    // These describe their clusters as an interview's `Item`.
+    ("lessons/src/questions/cluster_quiz/chain", "interview"),
+    ("lessons/src/questions/stand_in", "interview"),
+    // Each module exports its aliases, which may name anything.
+    ("lessons/src/deprecated", ""),
+];
+
 /// Returns a message for each path in `code`, the content of `file`, that leads to a higher layer.
 pub(super) fn check(file: &str, code: TokenStream) -> Vec<String> {
     let Some((module, order)) = ORDERS.iter().find_map(|(root, order)| Some((file.strip_prefix(root)?, order))) else {
         return Vec::new();
     };
     let module = module.trim_end_matches(".rs").trim_end_matches("/mod");
-    let rank = |path: &str| order.split(' ').position(|layer| std::path::Path::new(path).starts_with(layer));
+    let rank = |path: &str| order.split(' ').position(|layer| Path::new(path).starts_with(layer));
     let Some(own) = rank(module) else {
         let lists_layers = order.contains(&format!(" {module}/"));
         return Vec::from_iter((!lists_layers).then(|| "add the module to a layer in xtask/src/tidy/layers.rs".into()));
@@ -37,6 +59,10 @@ pub(super) fn check(file: &str, code: TokenStream) -> Vec<String> {
     collect(code, module, None, &mut paths);
     // A path outside the layers is a public alias, which would hide the direction.
     paths.retain(|path| rank(path).is_none_or(|rank| rank > own));
+    for (_, allowed) in EXCEPTIONS.iter().filter(|(from, _)| Path::new(file.trim_end_matches(".rs")).starts_with(from))
+    {
+        paths.retain(|path| !allowed.split(' ').any(|module| Path::new(path).starts_with(module)));
+    }
     paths.iter().map(|path| format!("`{}` is not in this layer or a lower one", path.replace('/', "::"))).collect()
 }
 
@@ -82,6 +108,9 @@ mod tests {
             ("native/src/base/tls/mod.rs", "use super::super::cli::*;", 1),
             ("native/src/cli/up.rs", "use crate::supervisor::Handle;", 1),
             ("web/src/new.rs", "", 1),
+            ("lessons/src/run/fork.rs", "use crate::{Lesson, format::line, step::Plan};", 2),
+            ("lessons/src/format/raw.rs", "use crate::step::{Plan, raw::RawRow};", 1),
+            ("lessons/src/loose.rs", "", 1),
         ] {
             assert_eq!(super::check(file, code.parse().unwrap()).len(), expected, "{code}");
         }

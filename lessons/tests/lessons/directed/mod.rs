@@ -8,12 +8,14 @@ use std::{fs, path::Path, process::Command};
 use lab_core::goal::Value;
 use lab_lessons::{
     FOLDERS, Lesson, LessonFiles, StepKind, Variables,
-    course::{self, CORE},
-    directed::{
-        self, Captions, Take,
+    check::{Rules, check_steps},
+    course,
+    course::CORE,
+    lesson, step,
+    step::{
+        Captions, Take,
         picture::{Body, DeedKind, Picture},
     },
-    lesson,
 };
 
 fn deeds(picture: &Picture, row: usize) -> Vec<(i64, DeedKind)> {
@@ -31,7 +33,7 @@ fn edited(name: &str, from: &str, to: &str) -> LessonFiles {
 
 /// Returns the mistakes that are found in a lesson's `files`.
 fn mistakes(files: &LessonFiles) -> String {
-    let mistakes = Lesson::read(files).map_or_else(|mistakes| mistakes, |lesson| directed::mistakes(&lesson));
+    let mistakes = Lesson::read(files).map_or_else(|mistakes| mistakes, |lesson| check_steps(Rules::Course, &lesson));
     mistakes.iter().map(ToString::to_string).collect()
 }
 
@@ -40,7 +42,7 @@ fn a_picture_shows_what_each_consumer_did() {
     use DeedKind::{Again, Busy, Crash, Done, Held, Unknown};
     let lesson = lesson("commit-after").expect("a lesson");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
+    step::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
     let take = &takes[0];
     let before = take.plan.draw(&lesson, &take.premise.progress, false);
     assert_eq!(deeds(&before, 1), [(5, Done), (6, Done), (7, Busy), (8, Held), (9, Held)]);
@@ -127,7 +129,7 @@ fn a_knob_needs_a_place_that_suits_its_values() {
 fn a_free_step_is_trivial_if_the_far_ends_of_its_knobs_solve_it() {
     let count = |knob| {
         let files = edited("first-record", r#"range = [0, 5], start = "5""#, knob);
-        directed::trivial_free_steps(&Lesson::read(&files).expect("a lesson")).len()
+        step::trivial_free_steps(&Lesson::read(&files).expect("a lesson")).len()
     };
 
     assert_eq!(count(r#"range = [0, 5], start = "5""#), 0);
@@ -139,7 +141,7 @@ fn a_free_step_is_trivial_if_the_far_ends_of_its_knobs_solve_it() {
 fn each_chapter_of_the_core_path_has_a_knob_in_the_picture() {
     let has_placed_knob = |name: &&str| {
         let lesson = lesson(name).expect("a lesson");
-        let plays = lesson.steps.iter().filter_map(|step| directed::of(step)?.play.as_ref());
+        let plays = lesson.steps.iter().filter_map(|step| step::of(step)?.play.as_ref());
         plays.flat_map(|play| &play.knobs).any(|knob| knob.on.is_some())
     };
 
@@ -174,11 +176,11 @@ fn a_callout_fails_if_the_run_contradicts_it() {
 #[test]
 fn a_result_without_an_event_a_value_or_a_condition_is_an_unchecked_claim() {
     for lesson in lab_lessons::lessons() {
-        assert_eq!(directed::unchecked_claims(&lesson), []);
+        assert_eq!(step::unchecked_claims(&lesson), []);
     }
 
     let files = edited("commit-after", "{ name = \"waits\",", "{ name = \"waits\", result = \"good\",");
-    let claims = directed::unchecked_claims(&Lesson::read(&files).expect("a lesson"));
+    let claims = step::unchecked_claims(&Lesson::read(&files).expect("a lesson"));
     assert!(matches!(&claims[..], [claim] if claim.problem.contains("waits states a result")), "{claims:?}");
 }
 
@@ -188,7 +190,7 @@ fn a_pattern_may_name_a_value_that_is_defined_later() {
         edited("commit-after", "[live]\n", "[live]\na_kills = 'count(Killed{node: z_victim})'\nz_victim = '1101'\n");
     let lesson = Lesson::read(&files).expect("a lesson");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
+    step::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
     assert_eq!(takes[0].outcome.variables.fill("{a_kills}"), "1");
 }
 
@@ -197,7 +199,7 @@ fn a_log_is_numbered_once_offsets_have_been_introduced() {
     let is_numbered = |name| {
         let lesson = lesson(name).expect("a lesson");
         let mut takes = Vec::new();
-        directed::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("the steps run");
+        step::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("the steps run");
         let mut rows = takes.iter().flat_map(|take| take.plan.draw(&lesson, &take.ending.progress, true).rows);
         rows.any(|row| match row.body {
             Body::Log(log) => log.has_offsets,
@@ -214,11 +216,11 @@ fn the_options_of_predictions_are_shuffled() {
     for name in course::path(CORE).expect("the path").lessons {
         let lesson = lesson(name).expect("a lesson");
         for (index, step) in lesson.steps.iter().enumerate() {
-            let Some(direction) = directed::of(step).filter(|it| it.is_prediction()) else { continue };
+            let Some(direction) = step::of(step).filter(|it| it.is_prediction()) else { continue };
             let captions = Captions::of(&lesson, index);
             let shown = captions.options(direction, &Variables::default());
             assert_eq!(shown, captions.options(direction, &Variables::default()), "a step keeps its order");
-            let first = directed::fields(captions.line("option").expect("an option"))[0];
+            let first = step::fields(captions.line("option").expect("an option"))[0];
             counts[shown.iter().position(|(name, _)| name == first).expect("it is shown").min(2)] += 1;
         }
     }
@@ -230,7 +232,7 @@ fn the_options_of_predictions_are_shuffled() {
 fn each_lesson_of_the_core_path_has_a_free_step_and_ends_with_two_questions() {
     for name in course::path(CORE).expect("the path").lessons {
         let lesson = lesson(name).expect("a lesson");
-        let is_free = |step| directed::of(step).is_some_and(|direction| direction.play.is_some());
+        let is_free = |step| step::of(step).is_some_and(|direction| direction.play.is_some());
         assert!(lesson.steps.iter().any(is_free), "{name} has no free step");
         let mut closing = lesson.steps.iter().rev().skip(1).take(2);
         assert!(closing.all(|step| matches!(step.kind, StepKind::Predict(_))), "{name}");
@@ -240,7 +242,7 @@ fn each_lesson_of_the_core_path_has_a_free_step_and_ends_with_two_questions() {
 #[test]
 fn every_lesson_but_an_incident_is_directed() {
     for lesson in lab_lessons::lessons().iter().filter(|lesson| !lesson.boss) {
-        assert!(directed::is_directed(lesson), "{}", lesson.name);
+        assert!(step::is_directed(lesson), "{}", lesson.name);
     }
 }
 
@@ -271,13 +273,13 @@ fn the_directed_lessons_of_releases_still_play() {
 fn assert_plays(directory: &Path) {
     let files = LessonFiles::open(directory).unwrap();
     let lesson = Lesson::read(&files).unwrap_or_else(|mistakes| panic!("{directory:?}: {mistakes:#?}"));
-    assert!(directed::is_directed(&lesson), "{directory:?}");
+    assert!(step::is_directed(&lesson), "{directory:?}");
     if !ALWAYS_PLAYED.contains(&files.name) && std::env::var_os("LAB_FULL").is_none() {
         return;
     }
 
     // The order of terms depends on today's course and glossary, and not on the format.
-    let mut mistakes = directed::mistakes(&lesson);
+    let mut mistakes = check_steps(Rules::Course, &lesson);
     mistakes.retain(|mistake| !mistake.problem.contains("is used before it is introduced"));
     // Only today's course must choose the offsets of rows that a question borrows. Other lessons show the first ones.
     mistakes.retain(|mistake| !mistake.problem.starts_with("in Show me: the subject has the offsets"));
@@ -288,7 +290,7 @@ fn assert_plays(directory: &Path) {
 fn a_replica_of_the_offsets_topic_shows_the_offsets_that_the_coordinator_holds() {
     let lesson = lesson("kill-the-coordinator").expect("a lesson");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, 2, &mut takes).expect("the step runs");
+    step::takes_up_to(&lesson, 2, &mut takes).expect("the step runs");
     let picture = takes[2].plan.draw(&lesson, &takes[2].ending.progress, true);
 
     let (Body::Shelf(memory), Body::Log(log)) = (&picture.rows[0].body, &picture.rows[1].body) else {
@@ -306,7 +308,7 @@ fn a_starting_broker_keeps_the_records_that_it_stored_before_a_clean_shutdown() 
     files.lesson = files.lesson.replace(until_in_sync, "'wait 200ms'").leak();
     let lesson = Lesson::read(&files).expect("a lesson");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, 3, &mut takes).expect("the steps run");
+    step::takes_up_to(&lesson, 3, &mut takes).expect("the steps run");
 
     let picture = takes[3].plan.draw(&lesson, &takes[3].ending.progress, true);
     let starting = picture.rows.iter().find(|row| row.party.state == "Starting").expect("a starting broker");

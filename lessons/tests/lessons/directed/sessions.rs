@@ -2,8 +2,8 @@
 
 use lab_lessons::{
     Lesson, LessonFiles,
-    directed::takes_up_to,
     from_session::{Starter, starter},
+    step::takes_up_to,
 };
 use lab_runtime::machine::Time;
 use lab_sim::sim::{Session, read_action, timeline::Timeline};

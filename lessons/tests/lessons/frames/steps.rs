@@ -7,14 +7,13 @@ use std::fmt::Write;
 
 use fastrand::Rng;
 use lab_lessons::{
-    Lesson,
-    directed::{
-        self, LinkKind, Surroundings, Take,
+    Lesson, lessons, step,
+    step::{
+        LinkKind, Surroundings, Take,
         picture::{Body, DeedKind, Picture, TileKind, Tone},
         places,
         reel::{PREMISE_MS, Reel},
     },
-    lessons,
 };
 use lab_picture::{
     activity::{Channel, Content},
@@ -248,7 +247,7 @@ fn summary(frames: &[(Picture, Frame)]) -> String {
 /// Returns the directed lessons, or those that `LESSON=NAME,NAME` chooses.
 fn chosen_lessons() -> Vec<Lesson> {
     let mut chosen = lessons();
-    chosen.retain(directed::is_directed);
+    chosen.retain(step::is_directed);
     if let Some(names) = chosen_names() {
         chosen.retain(|lesson| names.split(',').any(|name| name == lesson.name));
         assert!(!chosen.is_empty(), "LESSON={names} names no directed lesson");
@@ -266,9 +265,9 @@ fn every_frame_of_every_step_is_true() {
     let mut listing = String::new();
     for lesson in chosen_lessons() {
         let mut takes = Vec::new();
-        directed::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("its steps run");
+        step::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("its steps run");
         for (index, step) in lesson.steps.iter().enumerate() {
-            if let Some(direction) = directed::of(step).filter(|it| it.play.is_some()) {
+            if let Some(direction) = step::of(step).filter(|it| it.play.is_some()) {
                 takes.push(Take::of_try(&lesson, index, &direction.starting_knobs()).expect("a try").into());
             }
         }
@@ -307,8 +306,8 @@ fn every_frame_of_a_free_step_is_true_with_other_settings() {
     let mut faults = Vec::new();
     for lesson in chosen_lessons() {
         for (index, step) in lesson.steps.iter().enumerate() {
-            let Some(free) = directed::of(step).and_then(|direction| direction.play.as_ref()) else { continue };
-            let other = |knob: &directed::Knob| {
+            let Some(free) = step::of(step).and_then(|direction| direction.play.as_ref()) else { continue };
+            let other = |knob: &step::Knob| {
                 let others = Vec::from_iter(knob.domain.values().into_iter().filter(|value| *value != knob.start));
                 rng.choice(others).unwrap_or(knob.solution.clone())
             };

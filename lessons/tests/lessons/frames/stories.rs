@@ -2,11 +2,11 @@
 
 use lab_common::id::NodeId;
 use lab_lessons::{
-    directed::{
-        self, Knob, Take,
+    lesson, step,
+    step::{
+        Knob, Take,
         picture::{Body, Picture},
     },
-    lesson,
 };
 use lab_picture::{activity::Content, frame::Frame};
 
@@ -18,7 +18,7 @@ use super::{
 fn frames_of(name: &str, step: usize) -> Vec<(Picture, Frame)> {
     let lesson = lesson(name).expect("a lesson");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
+    step::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
     play(&lesson, takes.last().expect("a take")).frames
 }
 
@@ -92,7 +92,7 @@ fn a_failover_waits_for_the_session_to_expire() {
 fn a_learner_can_act_between_any_two_events() {
     for (name, step) in [("followers-pull", 5), ("lost-answer", 2)] {
         let lesson = lesson(name).expect("a lesson");
-        let knobs = &directed::of(&lesson.steps[step]).and_then(|it| it.play.as_ref()).expect("a free step").knobs;
+        let knobs = &step::of(&lesson.steps[step]).and_then(|it| it.play.as_ref()).expect("a free step").knobs;
         let run = |moment: Option<i64>| {
             let value = |it: &Knob| {
                 if it.is_moment() { moment.map_or(it.start.clone(), Into::into) } else { it.solution.clone() }
@@ -134,7 +134,7 @@ fn dropping_the_connection_loses_the_message_that_is_on_its_wire() {
 fn an_actor_that_only_the_outcome_involves_appears_after_the_prediction() {
     let lesson = lesson("acks").expect("a lesson");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, 1, &mut takes).expect("its steps run");
+    step::takes_up_to(&lesson, 1, &mut takes).expect("its steps run");
     let take = takes.last().expect("a take");
 
     let has_controller = [(&take.premise, false), (&take.ending, true)].map(|(moment, has_started)| {

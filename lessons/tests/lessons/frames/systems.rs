@@ -2,10 +2,7 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use lab_lessons::{
-    directed::{self, picture::Body},
-    lesson,
-};
+use lab_lessons::{lesson, step, step::picture::Body};
 use lab_picture::{
     activity::Content,
     frame::{Flight, Frame},
@@ -48,7 +45,7 @@ fn frames_of(name: &str, step: &str) -> Vec<(Rc<System>, Frame)> {
     let lesson = lesson(name).expect("a lesson");
     let step = lesson.steps.iter().position(|it| it.name == step).expect("a step");
     let mut takes = Vec::new();
-    directed::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
+    step::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
 
     let frames = play(&lesson, takes.last().expect("a take")).frames.into_iter();
     let frames = frames.map(|(picture, frame)| match &picture.rows[0].body {

@@ -3,13 +3,12 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Lesson,
-    directed::{
-        self, Take,
+    Lesson, lesson, step,
+    step::{
+        Take,
         picture::{Body, Picture, TileKind, Tone},
         places,
     },
-    lesson,
 };
 use lab_picture::{
     activity::Content,
@@ -57,7 +56,7 @@ impl Step {
         let lesson = lesson(name).expect("a lesson");
         let step = lesson.steps.iter().position(|it| it.name == step).expect("a step");
         let mut takes = Vec::new();
-        directed::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
+        step::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
         Self { lesson, take: takes.pop().expect("a take") }
     }
 

@@ -73,7 +73,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
         }
         None if is_directed => Some("is-closing is-bare"),
         // A directed lesson's step that shows a scene, such as the schema editor, tells the learner what to do there.
-        None => lab.lesson().filter(|it| lab_lessons::directed::of(&it.steps[0]).is_some()).map(|_| "is-text-first"),
+        None => lab.lesson().filter(|it| lab_lessons::step::of(&it.steps[0]).is_some()).map(|_| "is-text-first"),
     };
     // A directed step that highlights a part, such as the schema editor, is not about the cluster's health.
     let has_status = (layout != Some("is-text-first") || step.highlights.is_empty()) && !snapshot.shows_only_metrics();

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use gloo::{events::EventListener, utils::history};
-use lab_lessons::{Lesson, directed, markdown};
+use lab_lessons::{Lesson, markdown, step};
 use yew::prelude::*;
 
 use crate::state::{context::use_lab, lab::CourseView, memory::Memory};
@@ -26,7 +26,7 @@ pub(super) fn Steps(props: &StepsProps) -> Html {
     let lab = use_lab();
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let furthest = Memory::load().lessons.get(&lesson.name).map_or(0, |it| it.step).max(props.step);
-    let has_links = directed::is_directed(&lesson) && !lab.is_live();
+    let has_links = step::is_directed(&lesson) && !lab.is_live();
 
     let segment = |index: usize| {
         let class = match index.cmp(&props.step) {

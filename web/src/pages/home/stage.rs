@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::NodeId;
-use lab_lessons::directed::picture::{Axis, Body, Log, Party, Picture, Row, Tile, TileKind, Tone};
+use lab_lessons::step::picture::{Axis, Body, Log, Party, Picture, Row, Tile, TileKind, Tone};
 use lab_picture::{
     activity::{Channel, History},
     frame::Timers,
@@ -15,8 +15,10 @@ use yew::prelude::*;
 use super::failover::{self, Failover, Outcome};
 use crate::{
     base::{icon::Glyph, pace},
-    state::lab::Snapshot,
-    state::model::{self, count, runs},
+    state::{
+        lab::Snapshot,
+        model::{self, count, runs},
+    },
     views::{
         directed::{Handle, PictureView},
         motion::{Layer, Routing, Wire, ring},

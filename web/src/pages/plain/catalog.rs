@@ -3,12 +3,8 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Entry, Lesson, answers,
-    answers::Link,
-    course, course_entries, directed,
-    error_pages::Origin,
-    handbook::{self, slug},
-    merged,
+    Entry, Lesson, answers, answers::Link, course, course_entries, error_pages::Origin, handbook, handbook::slug,
+    merged, step,
 };
 use serde::Serialize;
 
@@ -128,8 +124,8 @@ impl Scenes {
     /// Returns the first prediction of the lesson `name`, or else its first step.
     fn telling(&self, name: &str) -> Result<Step, String> {
         let lesson = self.lesson(name)?;
-        let mut pictured = (0..lesson.steps.len()).filter(|index| directed::pictured_step(lesson, *index) == *index);
-        let is_prediction = |index: &usize| directed::of(&lesson.steps[*index]).is_some_and(|it| it.is_prediction());
+        let mut pictured = (0..lesson.steps.len()).filter(|index| step::pictured_step(lesson, *index) == *index);
+        let is_prediction = |index: &usize| step::of(&lesson.steps[*index]).is_some_and(|it| it.is_prediction());
         Ok(Step::of(lesson, pictured.find(is_prediction).unwrap_or_default()))
     }
 

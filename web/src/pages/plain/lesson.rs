@@ -3,9 +3,10 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Inline, Lesson, Progress, StepKind, Variables, course_entries,
-    directed::{self, Captions, Direction, Take},
-    glossary::{self, Piece},
+    Inline, Lesson, Progress, StepKind, Variables, course_entries, glossary,
+    glossary::Piece,
+    step,
+    step::{Captions, Direction, Take},
 };
 use yew::prelude::*;
 
@@ -28,7 +29,7 @@ struct Writer<'a> {
 pub(super) fn article(name: &str) -> Result<Html, String> {
     let lesson = lab_lessons::lesson(name)?;
     let mut writer = Writer { lesson: &lesson, linked: Vec::new() };
-    let steps = if directed::is_directed(&lesson) { writer.directed_steps()? } else { writer.incident()? };
+    let steps = if step::is_directed(&lesson) { writer.directed_steps()? } else { writer.incident()? };
     let position =
         course_entries().iter().position(|entry| entry.name == name).ok_or("the course does not list the lesson")?;
     let label = format!("{} · {} min", lesson.module, course_entries()[position].minutes);
@@ -58,14 +59,14 @@ impl Writer<'_> {
         let lesson = self.lesson;
         let last = lesson.steps.len() - 1;
         let mut takes = Vec::new();
-        directed::takes_up_to(lesson, last, &mut takes)?;
+        step::takes_up_to(lesson, last, &mut takes)?;
         let mut sections = Vec::new();
         for (index, step) in lesson.steps[..last].iter().enumerate() {
             // A closing question is computed from the learner's cluster, so it has no fixed text.
             if matches!(step.kind, StepKind::Predict(_)) {
                 continue;
             }
-            let direction = directed::of(step).ok_or("a step is not directed")?;
+            let direction = step::of(step).ok_or("a step is not directed")?;
             let take = match &direction.play {
                 Some(play) => {
                     let values = Vec::from_iter(play.knobs.iter().map(|knob| knob.solution.clone()));

@@ -6,9 +6,12 @@
 use std::ops::Range;
 
 use lab_grader::report::{Event, EventKind, Lane, Place, RecordRow};
-use lab_lessons::directed::picture::{
-    self as drawn, Axis, Body, Count, Deed, DeedKind, Heading, Hop, Jump, Log, Messages, Note, Party, Picture, Pin,
-    Row, Shelf, Tile, TileKind, Tone,
+use lab_lessons::step::{
+    picture as drawn,
+    picture::{
+        Axis, Body, Count, Deed, DeedKind, Heading, Hop, Jump, Log, Messages, Note, Party, Picture, Pin, Row, Shelf,
+        Tile, TileKind, Tone,
+    },
 };
 use lab_runtime::machine::Time;
 

@@ -1,7 +1,7 @@
 //! The cluster of an embedded view, which plays one lesson step or a part of a shared session, and nothing else.
 
 use lab_common::id::TopicPartition;
-use lab_lessons::{Lesson, directed};
+use lab_lessons::{Lesson, step};
 use lab_runtime::{machine::Time, trace::EventKind};
 
 use super::{Lab, State, course::Course, run_until::RunTarget};
@@ -58,14 +58,14 @@ impl Lab {
         let index = name.map_or(Some(0), |name| lesson.steps.iter().position(|step| step.name == name));
         let index = index.ok_or_else(|| format!("it has no step \"{:.40}\"", name.unwrap_or_default()))?;
         let step_name = lesson.steps[index].name.clone();
-        if !directed::is_directed(&lesson) {
+        if !step::is_directed(&lesson) {
             // An incident shows its symptoms, and not the solution.
             let (sim, _) = Sim::before_step(&lesson, &step_name)?;
             let backend = Backend::Sim(Box::new(sim));
             let span = (backend.now(), backend.now().plus_ms(AFTERMATH_MS));
             return Ok((Self::with_course(Course::new(lesson, &backend), backend).ending_at(span.1, true), span));
         }
-        let (course, backend) = if directed::pictured_step(&lesson, index) == index {
+        let (course, backend) = if step::pictured_step(&lesson, index) == index {
             let (backend, course) = Course::playing(lesson, index)?;
             (course, backend)
         } else {

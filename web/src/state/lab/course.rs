@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome, cluster_quiz, directed, interview::Item,
+    GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome, cluster_quiz, interview::Item, step,
 };
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Learner, ProcessingAnomaly};
@@ -132,7 +132,7 @@ impl Course {
         course.moves.count = left.moves.or(backend.action_count()).unwrap_or_default();
         left.queued_lines.into_iter().for_each(|count| course.resume_lines(count));
         course.left = left;
-        course.director = directed::is_directed(&course.lesson).then(Director::default);
+        course.director = step::is_directed(&course.lesson).then(Director::default);
         // Catch up on events first, because a question is about the cluster's current state.
         course.observe_own_run(backend, &backend.view());
         course.predict(backend);
@@ -145,7 +145,7 @@ impl Course {
     pub(super) fn of_directed(lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
         let mut director = Director::default();
         director.stored_tries.clone_from(&left.tries);
-        directed::takes_up_to(&lesson, 0, &mut director.takes)?;
+        step::takes_up_to(&lesson, 0, &mut director.takes)?;
         let first = director.takes.first().ok_or("its first step has no picture")?.clone();
         let mut backend = Backend::Sim(Box::new(Sim::beginning_with(&first.premise.world, &first.premise.world)));
         let mut course = Self::about(Rc::new(lesson), first.premise.progress.clone(), (*first.begin).clone(), &backend);

@@ -2,10 +2,9 @@
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    Change, Changes, Inline, Part,
-    directed::{Take, picture::Tone},
-    interview, markdown,
+    Change, Changes, Inline, Part, interview, markdown,
     quiz::Reveal,
+    step::{Take, picture::Tone},
 };
 use lab_runtime::{machine::Time, view::ClusterView};
 

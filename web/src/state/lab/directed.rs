@@ -11,8 +11,8 @@ use std::{cell::OnceCell, rc::Rc};
 
 use lab_common::sorted::SortedMap;
 use lab_lessons::{
-    Lesson, StepKind, Variables,
-    directed::{self, Direction, Opening, Outcome, Plan, Surroundings, Take, picture::Picture, reel::Reel},
+    Lesson, StepKind, Variables, step,
+    step::{Direction, Opening, Outcome, Plan, Surroundings, Take, picture::Picture, reel::Reel},
 };
 use lab_runtime::{machine::Time, view::Action};
 use lab_sim::goal::Value;
@@ -94,13 +94,13 @@ impl Course {
     /// solution.
     pub(super) fn playing(lesson: Lesson, step: usize) -> Result<(Backend, Self), String> {
         let mut director = Director::default();
-        let take = match directed::of(&lesson.steps[step]).and_then(|direction| direction.play.as_ref()) {
+        let take = match step::of(&lesson.steps[step]).and_then(|direction| direction.play.as_ref()) {
             Some(play) => {
                 let solution: Vec<Value> = play.knobs.iter().map(|knob| knob.solution.clone()).collect();
                 Rc::new(Take::of_try(&lesson, step, &solution)?)
             }
             None => {
-                directed::takes_up_to(&lesson, step, &mut director.takes)?;
+                step::takes_up_to(&lesson, step, &mut director.takes)?;
                 director.takes.last().ok_or("the step has no picture")?.clone()
             }
         };
@@ -117,7 +117,7 @@ impl Course {
     }
 
     fn direction(&self) -> Option<&Direction> {
-        self.director.as_ref().and(directed::of(self.lesson.steps.get(self.progress.step)?))
+        self.director.as_ref().and(step::of(self.lesson.steps.get(self.progress.step)?))
     }
 
     fn shown(&self) -> Option<&Shown> {
@@ -146,7 +146,7 @@ impl Course {
         let step = self.progress.step;
         let lesson = self.lesson.clone();
         self.director.iter_mut().for_each(Director::close_prediction);
-        let (Some(director), Some(direction)) = (&mut self.director, directed::of(&lesson.steps[step])) else {
+        let (Some(director), Some(direction)) = (&mut self.director, step::of(&lesson.steps[step])) else {
             return Ok(());
         };
         if backend.world().is_none() {
@@ -163,7 +163,7 @@ impl Course {
             (0..step).for_each(|earlier| _ = director.free_step(&lesson, earlier));
         }
 
-        directed::takes_up_to(&lesson, step, &mut director.takes)?;
+        step::takes_up_to(&lesson, step, &mut director.takes)?;
         let take = director.takes.iter().rfind(|take| take.step <= step).ok_or("the step has no picture")?.clone();
         let take = Take::before_question(&lesson, step, &director.takes).unwrap_or(take);
         let has_played = !self.is_step_open() || left_at == Some(take.ends_at());

@@ -8,10 +8,11 @@ use std::rc::Rc;
 
 use lab_common::{id::TopicPartition, order::Order as _};
 use lab_lessons::{
-    Kind, Lesson, Part, Scene, SceneStep, StepKind, Template,
-    answers::{self, Answer as ModelAnswer},
-    cluster_quiz, directed,
-    interview::{self, Item, Turn},
+    Kind, Lesson, Part, Scene, SceneStep, StepKind, Template, answers,
+    answers::Answer as ModelAnswer,
+    cluster_quiz, interview,
+    interview::{Item, Turn},
+    step,
 };
 
 use super::{ActiveQuestion, DirectedView, course::Course};
@@ -207,7 +208,7 @@ impl Interview {
         let index = lesson.steps.iter().position(|step| Some(&step.name) == outcome.step.as_ref())?;
         // An alert rule is tested on other clusters, so its step has nothing to show.
         let step = Some(&lesson.steps[index]).filter(|it| !it.scene.as_ref().is_some_and(SceneStep::has_alert))?;
-        if directed::is_directed(&lesson) {
+        if step::is_directed(&lesson) {
             return Course::playing(lesson, index).ok();
         }
         let (sim, begin) = Sim::before_step(&lesson, &step.name).ok()?;

@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_lessons::{Lesson, directed};
+use lab_lessons::{Lesson, step};
 use lab_runtime::view::ClusterView;
 
 use super::{
@@ -120,7 +120,7 @@ impl Lab {
     /// there is no such position, or if it can be neither resumed nor converted.
     fn resume(name: &str) -> Option<(Self, Option<String>)> {
         let (left, lesson) = (SavedPosition::load(name)?, lab_lessons::lesson(name).ok()?);
-        if directed::is_directed(&lesson) {
+        if step::is_directed(&lesson) {
             return Some((Self::directed(lesson, left).ok()?, None));
         }
         let index = lesson.resumed_step(left.step, left.step_name.as_deref());
@@ -149,7 +149,7 @@ impl Lab {
         // step.
         let _ = gloo::utils::history().replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(&address));
         let Ok(lesson) = lab_lessons::lesson(name) else { return Self::open(&address) };
-        if directed::is_directed(&lesson) && lesson.steps.iter().any(|it| it.name == step) {
+        if step::is_directed(&lesson) && lesson.steps.iter().any(|it| it.name == step) {
             let tries = SavedPosition::load(name).map(|left| left.tries).unwrap_or_default();
             let left = SavedPosition { step_name: Some(step), tries, ..SavedPosition::default() };
             return match Self::directed(lesson, left) {
@@ -170,7 +170,7 @@ impl Lab {
 
     /// Starts a lesson from the beginning.
     fn start_lesson(lesson: Lesson) -> Result<Self, String> {
-        if directed::is_directed(&lesson) {
+        if step::is_directed(&lesson) {
             let step_name = lesson.steps.first().map(|step| step.name.clone());
             return Self::directed(lesson, SavedPosition { step_name, ..SavedPosition::default() });
         }

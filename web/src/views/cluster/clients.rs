@@ -1,7 +1,7 @@
 //! The cards of consumers without a group, applications, and the systems outside Kafka.
 
 use lab_common::id::NodeId;
-use lab_lessons::directed::{
+use lab_lessons::step::{
     marks,
     picture::{Body, Party, Row, Shelf, Tone},
 };

@@ -7,7 +7,7 @@ use lab_common::{
 use lab_diagnosis::Subject;
 use lab_lessons::{
     Scene,
-    directed::{
+    step::{
         marks,
         picture::{Party, Tone},
     },

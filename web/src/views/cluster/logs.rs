@@ -8,7 +8,7 @@ use lab_common::{
 };
 use lab_lessons::{
     Scene,
-    directed::{
+    step::{
         marks,
         picture::{
             Axis, Body, Deed, DeedKind, Lane, Log, Party, Picture, Pin, Row, Shelf, Stamp, Tile, TileKind, Tone,

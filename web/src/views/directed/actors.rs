@@ -1,7 +1,7 @@
 //! The actors around a step's rows. Each stands beside the row that it talks to or, where that leaves the records too
 //! little width, in the line above the rows, which also takes a countdown.
 
-use lab_lessons::directed::{
+use lab_lessons::step::{
     Actor,
     picture::{Body, Card},
     places::{COUNTDOWN, ROWS},

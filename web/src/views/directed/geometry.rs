@@ -1,6 +1,6 @@
 //! The widths of a picture's columns. The style sheet gets them from here, so that marks between rows line up.
 
-use lab_lessons::directed::picture::{Axis, Body, Row};
+use lab_lessons::step::picture::{Axis, Body, Row};
 
 use super::{NARROW_PX, PictureProps};
 

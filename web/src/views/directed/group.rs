@@ -1,6 +1,6 @@
 //! The row of a group. Its partitions and members keep their places, and wires show the assignment.
 
-use lab_lessons::directed::picture::{Body, Group, Party, Queue, Row};
+use lab_lessons::step::picture::{Body, Group, Party, Queue, Row};
 use lab_picture::{activity::Content, place::Spot};
 use yew::prelude::*;
 

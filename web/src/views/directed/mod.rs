@@ -21,7 +21,7 @@ use std::rc::Rc;
 use lab_common::{id::NodeId, order::Order};
 use lab_lessons::{
     Part,
-    directed::{
+    step::{
         Surroundings,
         picture::{Body, Party, Picture, Row, Tone},
     },

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::directed::Surroundings;
+use lab_lessons::step::Surroundings;
 use lab_picture::{
     frame::Frame,
     place::{Place, Spot},

@@ -1,6 +1,6 @@
 //! What the callouts of a row are about, and the room that the row leaves for them.
 
-use lab_lessons::directed::{
+use lab_lessons::step::{
     LinkKind,
     picture::{Body, Hop, Note, Row, Shelf, TileKind, Tone},
 };

@@ -1,6 +1,6 @@
 //! The rows about parts rather than records: messages between two parties, cards and lines.
 
-use lab_lessons::directed::picture::{Body, Card, Chip, Heading, Hop, Line, Messages, Tone};
+use lab_lessons::step::picture::{Body, Card, Chip, Heading, Hop, Line, Messages, Tone};
 use lab_picture::{activity::Content, place::Spot};
 use yew::prelude::*;
 

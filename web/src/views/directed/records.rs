@@ -1,6 +1,6 @@
 //! The rows that have a column for each record: logs, lanes, tallies and shelves.
 
-use lab_lessons::directed::picture::{Body, Count, Deed, DeedKind, Lane, Log, Pin, Row, Shelf, Tile, TileKind};
+use lab_lessons::step::picture::{Body, Count, Deed, DeedKind, Lane, Log, Pin, Row, Shelf, Tile, TileKind};
 use lab_picture::{
     activity::Content,
     place::{Place, Spot},

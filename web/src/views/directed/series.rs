@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use lab_common::order::Order;
-use lab_lessons::directed::picture::{Band, Body, Note, Period, Plot, Row, Shade, duration};
+use lab_lessons::step::picture::{Band, Body, Note, Period, Plot, Row, Shade, duration};
 use yew::prelude::*;
 
 use super::{Cx, geometry::text_width};

@@ -15,7 +15,7 @@ mod wires;
 use std::rc::Rc;
 
 use gloo::events::EventListener;
-use lab_lessons::directed::Surroundings;
+use lab_lessons::step::Surroundings;
 use lab_picture::{
     activity::Channel,
     frame::{Flight, Focus, Frame, Timer},

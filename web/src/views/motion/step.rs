@@ -3,7 +3,7 @@
 //! An actor beside the rows has a wire across the gap, and a row has a straight one to the rows that it feeds. Everything
 //! else, and every record between two rows, takes the straight way.
 
-use lab_lessons::directed::{
+use lab_lessons::step::{
     Leg, Link, LinkKind, Surroundings,
     places::{COUNTDOWN, ROWS},
 };

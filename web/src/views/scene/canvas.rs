@@ -1,7 +1,7 @@
 //! The layers of a scene, back to front: cards, wires and marks. It also collects the routes of flights.
 
 use lab_common::id::NodeId;
-use lab_lessons::directed::places::COUNTDOWN;
+use lab_lessons::step::places::COUNTDOWN;
 use lab_picture::{frame::Flight, place::Place};
 use yew::prelude::*;
 

@@ -9,7 +9,7 @@
 //! Add one only if a lesson's rows cannot draw the subject.
 //!
 //! 1. Add a variant to `Scene` and `Scene::ALL` in `core/picture/src/scene.rs`. List the parts that lessons may
-//!    highlight in `lessons/src/scene.rs`.
+//!    highlight in `lessons/src/format/scene.rs`.
 //! 2. If the sections of the cluster's picture can draw it, list them in `web/src/views/cluster/sections.rs`.
 //!    Otherwise, write a `draw` function in `web/src/views/scene`. It reads a `Cx` (view, events and size), computes
 //!    rectangles for the wide and the narrow layout, and puts cards, wires and routes on a `Canvas`. It derives

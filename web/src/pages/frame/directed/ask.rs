@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    directed::{self, Captions, Direction, Knob},
-    markdown,
+    markdown, step,
+    step::{Captions, Direction, Knob},
 };
 use yew::prelude::*;
 
@@ -127,7 +127,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     use_focus(step, view);
     question::use_scroll_past_header(step, is_question_in_view);
     let Some(lesson) = lab.lesson() else { return Html::default() };
-    let Some(direction) = lesson.steps.get(step).and_then(directed::of) else { return Html::default() };
+    let Some(direction) = lesson.steps.get(step).and_then(step::of) else { return Html::default() };
     let captions = Captions::of(&lesson, step);
     let primary = Primary::of(view, direction, &captions);
     let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {

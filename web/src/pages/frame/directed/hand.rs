@@ -1,6 +1,6 @@
 //! The controls that stand in the picture: a step's button, and the knobs that name a row.
 
-use lab_lessons::directed::{Captions, Direction, Domain, Knob};
+use lab_lessons::step::{Captions, Direction, Domain, Knob};
 use lab_runtime::machine::Time;
 use lab_sim::goal::Value;
 use yew::prelude::*;

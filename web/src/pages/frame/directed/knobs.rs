@@ -1,8 +1,8 @@
 //! The controls of a free step, and the table of its tries.
 
 use lab_lessons::{
-    Lesson, Step,
-    directed::{self, Captions, Direction, Domain, Knob},
+    Lesson, Step, step,
+    step::{Captions, Direction, Domain, Knob},
 };
 use lab_sim::goal::Value;
 use web_sys::HtmlInputElement;
@@ -42,7 +42,7 @@ pub(super) fn control(lab: &Lab, captions: &Captions<'_>, view: &DirectedView, i
 /// Returns the knobs of a try in words.
 pub(in super::super) fn settings(lesson: &Lesson, it: &Try) -> String {
     let captions = Captions::of(lesson, it.step);
-    let knobs = directed::of(&lesson.steps[it.step]).into_iter().flat_map(|it| &it.play).flat_map(|play| &play.knobs);
+    let knobs = step::of(&lesson.steps[it.step]).into_iter().flat_map(|it| &it.play).flat_map(|play| &play.knobs);
     let setting = |(knob, value): (&Knob, &Value)| {
         format!("{}: {}", captions.first("knob", &knob.name), captions.knob(knob, value))
     };
@@ -141,7 +141,7 @@ fn Control(props: &ControlProps) -> Html {
 }
 
 pub(super) fn tries(captions: &Captions<'_>, step: &Step, view: &DirectedView) -> Html {
-    let play = directed::of(step).and_then(|direction| direction.play.as_ref());
+    let play = step::of(step).and_then(|direction| direction.play.as_ref());
     let Some(play) = play.filter(|_| !view.tries.is_empty()) else { return Html::default() };
     let names = play.knobs.iter().map(|knob| captions.first("knob", &knob.name));
     let names = names.chain(play.figures.iter().map(|(name, _)| captions.first("figure", name)));

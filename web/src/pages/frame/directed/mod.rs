@@ -10,9 +10,9 @@ use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    Lesson, Part, Variables,
-    directed::{
-        self, Captions,
+    Lesson, Part, Variables, step,
+    step::{
+        Captions,
         picture::{Body, Picture},
     },
 };
@@ -57,7 +57,7 @@ pub(super) fn Stage(props: &StageProps) -> Html {
     let snapshot = &props.snapshot;
     let onseek = Some(use_callback(lab.clone(), |to, lab| lab.seek_in_step(to)));
     let Some((course, lesson)) = snapshot.course.as_ref().zip(lab.lesson()) else { return Html::default() };
-    let (Some(view), Some(direction)) = (&course.directed, directed::of(&lesson.steps[course.step])) else {
+    let (Some(view), Some(direction)) = (&course.directed, step::of(&lesson.steps[course.step])) else {
         return Html::default();
     };
     let captions = Captions::of(&lesson, course.step);
@@ -71,7 +71,7 @@ pub(super) fn Stage(props: &StageProps) -> Html {
     let quiet: Vec<(String, String)> = quiet.collect();
     let about = course.about.clone().unwrap_or_default();
     // The highlights choose what a scene draws, so a borrowed picture keeps those of its own step.
-    let pictured = direction.lender.unwrap_or_else(|| directed::pictured_step(&lesson, course.step));
+    let pictured = direction.lender.unwrap_or_else(|| step::pictured_step(&lesson, course.step));
     let parts = lesson.steps[pictured].scene.iter().flat_map(|it| &it.highlight);
     let highlights: Vec<Part> = parts.map(|part| Part::parse(&view.variables.fill(part))).collect();
     let scene = scene_row(snapshot, picture, &about, &highlights, props.pointed.as_ref());
@@ -154,5 +154,5 @@ pub(crate) fn StepPicture(StepPictureProps { snapshot, view, about, highlights }
 
 /// Returns the attribute `data-values` of a result's `text`: the values that it names, which the stage must show.
 fn result_values(text: &str, variables: &Variables) -> String {
-    directed::named_values(text, variables).join(" ")
+    step::named_values(text, variables).join(" ")
 }

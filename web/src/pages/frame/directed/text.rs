@@ -2,10 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{
-    Part,
-    directed::{self, Captions},
-};
+use lab_lessons::{Part, step, step::Captions};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -46,7 +43,7 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
     let captions = Captions::of(&lesson, course.step);
     let step = &lesson.steps[course.step];
     let words = &lesson.words;
-    let is_free = directed::of(step).is_some_and(|direction| direction.play.is_some());
+    let is_free = step::of(step).is_some_and(|direction| direction.play.is_some());
     let after = captions.after_key();
     let outcome =
         view.outcome.as_ref().filter(|it| words.has(&after) && !view.is_borrowed && (!is_free || it.is_target_met));
@@ -56,7 +53,7 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
     let variables = outcome.map_or(&view.variables, |outcome| &outcome.variables);
     let mut prose = Prose::new(course, variables, pointed.as_ref());
     // An aside could give a prediction away, so it waits for the result.
-    let is_undecided = view.outcome.is_none() && directed::of(step).is_some_and(|it| it.is_prediction());
+    let is_undecided = view.outcome.is_none() && step::of(step).is_some_and(|it| it.is_prediction());
     let aside = captions.line("aside").filter(|_| !is_undecided);
     let aside = aside.map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
     let code = step.scene.as_ref().and_then(|scene| scene.code.as_ref());

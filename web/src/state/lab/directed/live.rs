@@ -3,9 +3,12 @@
 use std::rc::Rc;
 
 use lab_common::id::NodeKind;
-use lab_lessons::directed::{
-    self, Direction, Opening, Outcome, Plan,
-    picture::{Note, Picture, Tone},
+use lab_lessons::{
+    step,
+    step::{
+        Direction, Opening, Outcome, Plan,
+        picture::{Note, Picture, Tone},
+    },
 };
 use lab_runtime::{
     machine::Time,
@@ -35,7 +38,7 @@ impl Course {
         let lesson = &self.lesson;
         let progress = &self.progress;
         let is_done = !self.is_step_open();
-        let direction = directed::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
+        let direction = step::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
         let (Some(director), Some(direction)) = (&mut self.director, direction) else { return };
         let (opening, ending) = director.live.entry(step).or_insert_with(|| (Opening::at(lesson, progress), None));
         if ending.is_none() && self.stepper.has_started {

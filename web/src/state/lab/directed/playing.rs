@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use lab_lessons::{
     Lesson,
-    directed::{
+    step::{
         picture::Picture,
         reel::{PREMISE_MS, Reel},
     },

@@ -2,8 +2,9 @@
 
 use lab_lessons::{
     Variables,
-    directed::{self, Captions, Direction, Outcome},
     quiz::{AnswerOption, Question},
+    step,
+    step::{Captions, Direction, Outcome},
 };
 
 use super::{Course, Director, StepPhase};
@@ -18,7 +19,7 @@ impl Course {
     pub(in super::super) fn follow_prediction(&mut self, backend: &Backend) {
         let step = self.progress.step;
         let lesson = &self.lesson;
-        let direction = lesson.steps.get(step).and_then(directed::of).filter(|it| it.is_prediction());
+        let direction = lesson.steps.get(step).and_then(step::of).filter(|it| it.is_prediction());
         let (Some(director), Some(direction)) = (&mut self.director, direction) else { return };
         let (opening, outcome, phase) = match (&director.shown, director.live.get(&step)) {
             (Some(shown), _) => (&shown.take.plan.opening, Some(&shown.take.outcome), shown.phase),

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Lesson,
-    directed::{self, Knob, Outcome, Surroundings, Take, picture::Picture},
+    Lesson, step,
+    step::{Knob, Outcome, Surroundings, Take, picture::Picture},
 };
 use lab_sim::goal::Value;
 
@@ -70,7 +70,7 @@ impl FreeStep {
 }
 
 fn knobs(lesson: &Lesson, step: usize) -> &[Knob] {
-    directed::of(&lesson.steps[step]).and_then(|it| it.play.as_ref()).map_or(&[], |play| &play.knobs)
+    step::of(&lesson.steps[step]).and_then(|it| it.play.as_ref()).map_or(&[], |play| &play.knobs)
 }
 
 fn stored_prefix(lesson: &Lesson, step: usize) -> String {

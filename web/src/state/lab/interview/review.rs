@@ -6,8 +6,9 @@
 use lab_common::order::Order;
 use lab_lessons::{
     Kind, Lesson, answers, cluster_quiz,
-    directed::{self, Direction},
     interview::{Item, Round, Turn},
+    step,
+    step::Direction,
 };
 
 use super::Interview;
@@ -102,7 +103,7 @@ fn of_prediction(answer: &Answer) -> Option<Lab> {
     let name = answer.step()?;
     let lesson = lab_lessons::lesson(&answer.lesson).ok()?;
     let step = lesson.steps.iter().find(|step| step.name == name)?;
-    if !directed::of(step).is_some_and(Direction::is_prediction) {
+    if !step::of(step).is_some_and(Direction::is_prediction) {
         return None;
     }
 

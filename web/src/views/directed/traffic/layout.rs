@@ -1,7 +1,7 @@
 //! Places the actors and wires of a `link` row. Positions are given along the flow and across it, because the flow runs
 //! to the right in a wide picture, and downwards in a narrow one.
 
-use lab_lessons::directed::picture::{Station, Stream, Traffic};
+use lab_lessons::step::picture::{Station, Stream, Traffic};
 
 /// The thickness of the widest wire, at most.
 const FULL_PX: f64 = 84.0;

@@ -4,7 +4,7 @@ mod layout;
 
 use std::fmt::Write;
 
-use lab_lessons::directed::picture::{Rate, Station, Traffic};
+use lab_lessons::step::picture::{Rate, Station, Traffic};
 use yew::prelude::*;
 
 use self::layout::{End, Layout};

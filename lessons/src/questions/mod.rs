@@ -1,0 +1,8 @@
+//! Questions whose answers are computed from a cluster, and their grading.
+
+pub mod cause;
+pub mod cluster_quiz;
+pub(crate) mod output;
+pub mod quiz;
+pub(crate) mod reply;
+pub(crate) mod stand_in;

@@ -1,0 +1,173 @@
+//! Fills the rows of a plan from the cluster's view and events.
+
+mod declared;
+mod group;
+mod lane;
+mod log;
+mod nodes;
+mod system;
+mod tiers;
+mod traffic;
+
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{ClusterView, ProcessState, ReplicaView};
+use lab_sim::goal::{Expr, Fact, Value};
+
+pub(super) use self::declared::series;
+use super::{
+    Captions, Direction, Plan,
+    picture::{Body, DeedKind, Jump, Note, Party, Picture, Row, Tone},
+    plan::{PlannedRow, Source},
+};
+use crate::{
+    format::{fill::Variables, model::Lesson},
+    run::progress::Progress,
+};
+
+/// What every row is drawn from.
+struct Context<'a> {
+    lesson: &'a Lesson,
+    plan: &'a Plan,
+    direction: &'a Direction,
+    captions: Captions<'a>,
+    progress: &'a Progress,
+    view: &'a ClusterView,
+    variables: Variables,
+    has_started: bool,
+}
+
+pub(super) fn picture(lesson: &Lesson, plan: &Plan, progress: &Progress, has_started: bool) -> Picture {
+    let cx = Context {
+        lesson,
+        plan,
+        direction: plan.opening.direction(lesson),
+        captions: Captions::of(lesson, plan.opening.step),
+        progress,
+        view: progress.evidence.view(),
+        variables: progress.variables(lesson),
+        has_started,
+    };
+    let mut rows: Vec<Row> = (0..plan.rows.len()).map(|index| cx.row(index)).collect();
+    for index in 1..rows.len() {
+        let jump = jump(&rows[index - 1].body, &rows[index].body);
+        if let Body::Lane(lane) = &mut rows[index - 1].body {
+            lane.jump = jump;
+        }
+    }
+    Picture { rows }
+}
+
+/// Returns the way from a crash in the lane `above` to the first record of the lane `below`.
+fn jump(above: &Body, below: &Body) -> Option<Jump> {
+    let (Body::Lane(above), Body::Lane(below)) = (above, below) else { return None };
+    let crash = above.deeds.iter().find(|deed| deed.kind == DeedKind::Crash)?;
+    let resumed = below.deeds.iter().find(|deed| deed.kind != DeedKind::Unknown)?;
+    Some(Jump { from: crash.offset, to: resumed.offset })
+}
+
+impl Context<'_> {
+    fn row(&self, index: usize) -> Row {
+        let PlannedRow { id, source, columns, notes } = &self.plan.rows[index];
+        let is_due = |note: &Note| match note.number {
+            Some(_) => self.has_started && note.at <= self.view.at,
+            None => !self.has_started,
+        };
+        let notes: Vec<Note> = notes.iter().map(|note| Note { is_due: is_due(note), ..note.clone() }).collect();
+        let (mut party, body) = match (source, columns) {
+            (Source::Log | Source::Replica(_), Some((partition, axis))) => self.log(index, partition, *axis, &notes),
+            (Source::Lane { reader, run }, Some((partition, axis))) => self.lane(reader, *run, partition, *axis),
+            (Source::Tally { group }, Some((partition, axis))) => self.tally(group, partition, *axis),
+            (Source::Group { group, topic, partitions, has_lag }, _) => self.group(group, topic, *partitions, *has_lag),
+            (Source::Shares { group }, Some((partition, axis))) => self.shares(group, partition, *axis),
+            (Source::Placement { topic }, _) => (Party::default(), self.placement(topic)),
+            (Source::Nodes(selection), _) => (Party::default(), self.nodes(selection)),
+            (Source::Metadata { controller, first }, _) => self.metadata(*controller, *first),
+            (Source::Files(node), _) => self.files(*node),
+            (Source::Scene(scene), _) => (Party::default(), Body::Scene(*scene)),
+            (Source::System(chosen), _) => (Party::default(), self.system(chosen)),
+            (Source::Tiers(outline), _) => (Party::default(), self.tiers(outline)),
+            (Source::Declared(at), _) => self.declared(*at),
+            (_, None) => unreachable!("a row about records is planned with its columns"),
+        };
+        self.rename(&mut party, id);
+        Row { id: id.clone(), party, axis: columns.as_ref().map(|(_, axis)| *axis), body, notes }
+    }
+
+    /// Applies the line `- name: ID | Name | State` to `party`. An empty field keeps what was computed, and so does the
+    /// state of a party that is down.
+    fn rename(&self, party: &mut Party, id: &str) {
+        let fields = self.captions.named("name", id, &self.plan.opening.variables).unwrap_or_default();
+        let field =
+            |at: usize| fields.get(at).map(|it| self.variables.fill_known_sentences(it)).filter(|it| !it.is_empty());
+        if let Some(name) = field(0) {
+            party.name = name;
+        }
+        if let Some(state) = field(1).filter(|_| party.tone != Tone::Down) {
+            party.state = state;
+        }
+    }
+
+    /// Returns the party that `part` names, such as `consumer:A`, with the state of its process.
+    fn party(&self, part: &str) -> Party {
+        let (kind, name) = part.split_once(':').unwrap_or((part, ""));
+        let id = name.parse().ok().map(NodeId);
+        let process = match kind {
+            "broker" | "controller" => id.and_then(|id| self.view.node(id)).map(|node| node.process),
+            "producer" => self.view.producers().find(|it| it.name == name).map(|it| it.process),
+            "consumer" => self.view.consumers().find(|it| it.name == name).map(|it| it.process),
+            _ => None,
+        };
+        let (state, tone) = match process {
+            Some(ProcessState::Down) if kind != "consumer" => ("Down", Tone::Down),
+            Some(ProcessState::Down) => self.stop_of(name),
+            None if kind == "consumer" => self.stop_of(name),
+            Some(ProcessState::Paused) => ("Frozen", Tone::Bad),
+            Some(ProcessState::Stopping) => ("Stopping", Tone::Plain),
+            Some(ProcessState::Alive) | None => ("", Tone::Plain),
+        };
+        let is_application = self.view.applications().any(|it| it.consumer.name == name);
+        let kind = if is_application { "application" } else { kind };
+        let name = self.lesson.labels.get(name).cloned().unwrap_or_else(|| capitalized(&format!("{kind} {name}")));
+        Party { part: part.into(), name, state: state.into(), tone }
+    }
+
+    /// Returns the state of a consumer that is not running.
+    fn stop_of(&self, reader: &str) -> (&'static str, Tone) {
+        let is_stop = |fact: &&Fact| fact.name == "ConsumerStop" && has(fact, "reader", reader);
+        match self.progress.evidence.facts().iter().rfind(is_stop) {
+            Some(stop) if stop.field("graceful").is_true() => ("Stopped", Tone::Absent),
+            Some(_) => ("Crashed", Tone::Down),
+            None => ("Not running", Tone::Absent),
+        }
+    }
+
+    fn value(&self, expr: &Expr) -> Value {
+        expr.eval(&self.variables.scope(&self.progress.evidence)).unwrap_or_default()
+    }
+
+    /// Returns the text of the line `- LABEL:`, or `default`.
+    fn word(&self, label: &str, default: &str) -> String {
+        self.captions.line(label).unwrap_or(default).to_owned()
+    }
+}
+
+/// Returns the leader's log of `partition` or, without a leader, the longest one.
+pub(super) fn leader_log<'a>(view: &'a ClusterView, partition: &TopicPartition) -> Option<&'a ReplicaView> {
+    let headline = view.headline().into_iter().find(|it| it.partition.name == *partition);
+    let leader = headline.and_then(|it| view.replica(NodeId(it.partition.leader), partition));
+    leader.or_else(|| view.furthest_replica(partition))
+}
+
+pub(super) fn is_about(event: &Fact, partition: &TopicPartition) -> bool {
+    has(event, "topic", &partition.topic) && event.field("partition") == Value::from(partition.partition)
+}
+
+/// Whether the `field` of `event` is `text`.
+pub(super) fn has(event: &Fact, field: &str, text: &str) -> bool {
+    event.fields.iter().any(|(name, value)| *name == field && matches!(value, Value::Text(it) if it == text))
+}
+
+pub(super) fn capitalized(text: &str) -> String {
+    let mut letters = text.trim().chars();
+    letters.next().map(|first| first.to_uppercase().chain(letters).collect()).unwrap_or_default()
+}

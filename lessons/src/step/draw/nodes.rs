@@ -1,0 +1,119 @@
+//! The rows about nodes: where replicas are placed, a controller's metadata log, and a node's files.
+
+use lab_common::id::NodeId;
+use lab_picture::{
+    activity::Channel,
+    nodes::{Discovery, Nodes, Selection},
+};
+use lab_runtime::view::Headline;
+use lab_sim::sim::Scenario;
+
+use super::{Context, has, is_about};
+use crate::step::{
+    marks,
+    picture::{Body, Party, Shelf, Tone},
+};
+
+impl Context<'_> {
+    pub(super) fn placement(&self, topic: &str) -> Body {
+        let headlines = self.view.headline();
+        let is_chosen = |it: &&Headline| match topic {
+            "" => !it.partition.name.topic.starts_with("__"),
+            _ => it.partition.name.topic == topic,
+        };
+        let mut cards = marks::placement(self.view, &headlines.iter().filter(is_chosen).collect::<Vec<_>>());
+        if self.view.nodes.iter().any(|node| node.rack.is_some()) {
+            return self.renamed(Nodes::in_racks(self.view, cards));
+        }
+
+        for card in &mut cards {
+            let part = card.party.part.clone();
+            self.rename(&mut card.party, &part);
+        }
+        Body::Cards(cards)
+    }
+
+    pub(super) fn nodes(&self, selection: &Selection) -> Body {
+        let mut drawn = Nodes::of(selection, self.view, &self.plan.opening.view);
+        if selection.has_bootstrap {
+            drawn.add_discoveries(self.view, &|producer| self.discovery(selection, producer));
+        }
+
+        // A marked line, or the broker that a consumer reads from, could answer the prediction.
+        if self.direction.is_prediction() && !self.has_started {
+            drawn.wires.retain(|wire| wire.channel != Channel::Read);
+            for line in drawn.nodes.iter_mut().flat_map(|node| &mut node.lines) {
+                line.tone = Tone::Plain;
+            }
+        }
+        self.renamed(drawn)
+    }
+
+    /// Returns what `producer` has learned and contacted since the lesson began.
+    fn discovery(&self, selection: &Selection, producer: &str) -> Discovery {
+        let mut leaders = Vec::from_iter(selection.partitions.iter().map(|partition| (partition.clone(), None)));
+        let mut contacted = Vec::new();
+        for fact in self.progress.evidence.facts() {
+            let is_learned = fact.name == "LeaderLearned" && has(fact, "client", producer);
+            let is_sent = fact.name == "BatchSent" && has(fact, "producer", producer);
+            if !is_learned && !is_sent {
+                continue;
+            }
+
+            let Some((_, leader)) = leaders.iter_mut().find(|(it, _)| is_about(fact, it)) else { continue };
+            if is_learned {
+                *leader = fact.field("leader").as_int().filter(|id| *id >= 0).map(|id| NodeId(id as i32));
+            } else if let Some(broker) = leader.filter(|broker| !contacted.contains(broker)) {
+                contacted.push(broker);
+            }
+        }
+        Discovery { servers: self.bootstrap_servers(), leaders, contacted, records: Vec::new() }
+    }
+
+    /// Returns the brokers that the step's cluster began with, which are those that a simulated client lists.
+    fn bootstrap_servers(&self) -> Vec<(NodeId, String)> {
+        let setting = self.direction.play.as_ref().and_then(|play| play.setting.as_ref());
+        let text = match setting {
+            Some(setting) => format!("{},{}", self.lesson.scenario, self.variables.fill(setting)),
+            None => self.lesson.scenario.clone(),
+        };
+        let Ok(scenario) = Scenario::parse(&text) else { return Vec::new() };
+        scenario.brokers.iter().zip(scenario.bootstrap()).map(|(id, address)| (*id, address.to_string())).collect()
+    }
+
+    fn renamed(&self, mut drawn: Nodes) -> Body {
+        for node in &mut drawn.nodes {
+            if let Some(label) = self.lesson.labels.get(&node.card.name) {
+                node.card.party.name.clone_from(label);
+            }
+        }
+
+        let racks = drawn.racks.iter_mut().map(|(_, party)| party);
+        for party in racks.chain(drawn.nodes.iter_mut().map(|node| &mut node.card.party)) {
+            let part = party.part.clone();
+            self.rename(party, &part);
+        }
+        Body::Nodes(drawn)
+    }
+
+    pub(super) fn metadata(&self, controller: NodeId, first: i64) -> (Party, Body) {
+        match self.view.node(controller) {
+            Some(node) => (marks::voter(node), Body::Shelf(marks::metadata_log(node, first))),
+            None => {
+                (self.party(&format!("controller:{controller}")), Body::Shelf(Shelf { folded: 0, tiles: Vec::new() }))
+            }
+        }
+    }
+
+    pub(super) fn files(&self, id: NodeId) -> (Party, Body) {
+        let node = self.view.node(id);
+        let kind =
+            if node.is_some_and(|it| it.controller.is_some() && it.broker.is_none()) { "controller" } else { "broker" };
+        let mut lines = node.map(|node| marks::files(self.view, node)).unwrap_or_default();
+        // A marked line would answer the prediction.
+        if self.direction.is_prediction() && !self.has_started {
+            lines.iter_mut().for_each(|line| line.tone = Tone::Plain);
+        }
+        (self.party(&format!("{kind}:{id}")), Body::Lines(lines))
+    }
+}

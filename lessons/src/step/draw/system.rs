@@ -1,0 +1,54 @@
+//! The row that draws applications, topics and tables with their wires.
+
+use lab_common::id::TopicPartition;
+use lab_picture::system::{Contents, Source, Station, System};
+
+use super::{Context, leader_log};
+use crate::step::{marks, picture::Body};
+
+impl Context<'_> {
+    pub(super) fn system(&self, chosen: &[String]) -> Body {
+        let history = &self.plan.opening.system;
+        let seen = self.progress.evidence.seen();
+        let events = Vec::from_iter(history.events.iter().take_while(|(number, _)| *number < seen).map(|it| &it.1));
+        let labels = &self.lesson.labels;
+        let mut system =
+            System::of(&Source { view: self.view, events: &events, labels, chosen, planned_writes: &history.writes });
+
+        for actor in &mut system.actors {
+            let computed = actor.party.state.clone();
+            self.rename(&mut actor.party, &actor.name);
+            // The lesson's line describes an actor that works as usual.
+            if !computed.is_empty() {
+                actor.party.state = computed;
+            }
+            actor.tables.iter_mut().for_each(|table| self.rename(&mut table.party, &table.name));
+        }
+        for station in &mut system.stations {
+            self.rename(&mut station.party, &station.name);
+            if let Contents::Rows(table) = &mut station.contents {
+                table.party = station.party.clone();
+            }
+        }
+        for partition in self.view.headline().into_iter().map(|it| it.partition.name) {
+            if let Some(station) = system.stations.iter_mut().find(|it| it.name == partition.to_string()) {
+                self.mark_station(station, &partition);
+            }
+        }
+        Body::System(system.into())
+    }
+
+    /// Adds the step's pins, and its `stamp` in place of the word on each record's delivery.
+    fn mark_station(&self, station: &mut Station, partition: &TopicPartition) {
+        station.pins =
+            self.direction.pins.iter().enumerate().filter_map(|(id, pin)| self.pin(id, pin, partition)).collect();
+
+        let (Contents::Records(records, _), Some(kind)) = (&mut station.contents, &self.direction.stamp) else {
+            return;
+        };
+        for stamp in leader_log(self.view, partition).into_iter().flat_map(|log| marks::stamps(log, kind)) {
+            let stamped = records.iter_mut().filter(|it| (stamp.first..=stamp.last).contains(&it.tile.offset));
+            stamped.for_each(|record| record.remark.clone_from(&stamp.text));
+        }
+    }
+}
