@@ -9,7 +9,7 @@ use lab_lessons::{
     Lesson, LessonFiles,
     check::{Rules, check_steps},
     course, step,
-    step::Take,
+    step::StepRun,
 };
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
@@ -30,38 +30,38 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
 }
 
 fn print_steps(lesson: &Lesson, has_events: bool) -> Result<(), String> {
-    let mut takes = Vec::new();
+    let mut runs = Vec::new();
     for (index, step) in lesson.steps.iter().enumerate() {
-        let direction = step::of(step).ok_or("the lesson is not directed")?;
+        let spec = step::of(step).ok_or("the lesson is not directed")?;
         println!("==== {}", step.name);
-        step::takes_up_to(lesson, index, &mut takes)?;
-        if let Some(play) = &direction.play {
+        step::runs_up_to(lesson, index, &mut runs)?;
+        if let Some(play) = &spec.play {
             let solution = play.knobs.iter().map(|knob| knob.solution.clone()).collect();
-            for values in [direction.starting_knobs(), solution] {
+            for values in [spec.starting_knobs(), solution] {
                 println!("== try {values:?}");
-                print_take(lesson, &Take::of_try(lesson, index, &values)?, has_events);
+                print_run(lesson, &StepRun::of_try(lesson, index, &values)?, has_events);
             }
-        } else if let Some(take) = takes.last().filter(|take| take.step == index) {
-            print_take(lesson, take, has_events);
-        } else if let Some(before) = Take::before_question(lesson, index, &takes) {
+        } else if let Some(run) = runs.last().filter(|run| run.step == index) {
+            print_run(lesson, run, has_events);
+        } else if let Some(before) = StepRun::before_question(lesson, index, &runs) {
             println!("== Show me, asked at {} ms", before.ends_at().as_ms());
-            print_take(lesson, &before.then_question(lesson, index, lesson.seed)?, has_events);
+            print_run(lesson, &before.then_question(lesson, index, lesson.seed)?, has_events);
         }
     }
     Ok(())
 }
 
-fn print_take(lesson: &Lesson, take: &Take, has_events: bool) {
+fn print_run(lesson: &Lesson, run: &StepRun, has_events: bool) {
     print!(
         "-- at {} ms\n{}",
-        take.starts_at().as_ms(),
-        take.waiting_plan(lesson).draw(lesson, &take.premise.progress, false)
+        run.starts_at().as_ms(),
+        run.waiting_plan(lesson).draw(lesson, &run.premise.progress, false)
     );
-    for event in take.plan.events(&take.ending.progress).iter().filter(|_| has_events) {
+    for event in run.plan.events(&run.ending.progress).iter().filter(|_| has_events) {
         let fields: Vec<String> = event.fields.iter().map(|(name, value)| format!("{name}: {value}")).collect();
         println!("   {} {}{{{}}}", event.at.as_ms(), event.name, fields.join(", "));
     }
-    print!("-- at {} ms\n{}", take.ends_at().as_ms(), take.plan.draw(lesson, &take.ending.progress, true));
-    let outcome = &take.outcome;
+    print!("-- at {} ms\n{}", run.ends_at().as_ms(), run.plan.draw(lesson, &run.ending.progress, true));
+    let outcome = &run.outcome;
     println!("holds: {:?}, target met: {}, figures: {:?}", outcome.holding, outcome.is_target_met, outcome.figures);
 }

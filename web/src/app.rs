@@ -29,9 +29,8 @@ use crate::{
     state::{
         context::{Handles, Marked},
         lab::{Lab, Notification, Snapshot},
-        library,
-        memory::{Memory, run},
-        model,
+        library, model,
+        saved::{SavedProgress, run},
         settings::Settings,
         ui::{Selection, Ui, UiAction, UiHandle},
     },
@@ -284,7 +283,7 @@ fn use_cluster(
     let lab = {
         let (address, notification) = (address.clone(), notification.clone());
         use_memo((), move |()| {
-            let unreadable = Memory::set_aside_unreadable();
+            let unreadable = SavedProgress::set_aside_unreadable();
             let (address, release) = split_release(&address);
             let (lab, error) = Lab::open(&address);
             let other_release = release.and_then(release_notice);

@@ -5,7 +5,7 @@ use lab_diagnosis::narrative::{Narrative, Narratives};
 use lab_picture::{
     activity::{Channel, Content, Mark, NOBODY, Transfer},
     frame::{BEFORE_CUT, Frame, Pace},
-    motion::{Delay, Film, MAX_DELAY_MS, Source, Stage},
+    motion::{Delay, LiveScheduler, MAX_DELAY_MS, Source, Stage},
     replica,
     rows::TileKind,
 };
@@ -21,7 +21,7 @@ const BROKERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
 struct Player {
     world: World,
-    film: Film,
+    scheduler: LiveScheduler,
     events: Vec<Event>,
     screen: f64,
     /// The narratives, if the picture tells them.
@@ -38,14 +38,14 @@ impl Player {
         let opens_at = scenario.opens_at;
         let mut this = Self {
             world: World::new(scenario, 0x7F3A),
-            film: Film::new(Source::Simulated { rate: 1 }),
+            scheduler: LiveScheduler::new(Source::Simulated { rate: 1 }),
             events: Vec::new(),
             screen: 0.0,
             narratives,
         };
         this.world.run_until(opens_at);
         this.feed();
-        this.screen = this.film.clock().screen(opens_at);
+        this.screen = this.scheduler.clock().screen(opens_at);
         this
     }
 
@@ -54,7 +54,7 @@ impl Player {
     }
 
     fn perform(&mut self, action: &Action) {
-        self.film.note(self.world.now(), action);
+        self.scheduler.note(self.world.now(), action);
         self.narratives.iter_mut().for_each(|it| it.note(self.world.now(), action));
         self.world.act(action).unwrap();
         self.feed();
@@ -73,7 +73,7 @@ impl Player {
 
     fn feed(&mut self) {
         for event in self.world.events_since(self.events.len()) {
-            self.film.observe(event);
+            self.scheduler.observe(event);
             self.narratives.iter_mut().for_each(|it| it.observe(event));
             self.events.push(event.clone());
         }
@@ -84,7 +84,7 @@ impl Player {
     }
 
     fn tell(&mut self) {
-        self.film.observe_narrative(self.narrative().as_ref(), self.world.now(), !self.film.is_sped_up);
+        self.scheduler.observe_narrative(self.narrative().as_ref(), self.world.now(), !self.scheduler.is_sped_up);
     }
 
     /// Plays `seconds` of screen time, and returns what `look` saw in each frame.
@@ -92,15 +92,15 @@ impl Player {
         let mut seen = Vec::new();
         for _ in 0..(seconds * 1000.0 / FRAME_MS) as usize {
             self.screen += FRAME_MS;
-            while self.world.now() < self.film.clock().time(self.screen) {
-                self.world.run_until(self.world.next_at().unwrap().min(self.film.clock().time(self.screen)));
+            while self.world.now() < self.scheduler.clock().time(self.screen) {
+                self.world.run_until(self.world.next_at().unwrap().min(self.scheduler.clock().time(self.screen)));
                 self.feed();
-                if self.film.may_have_new_step() {
+                if self.scheduler.may_have_new_step() {
                     self.tell();
                 }
             }
             self.tell();
-            seen.push(look(self.film.frame(self.screen), self));
+            seen.push(look(self.scheduler.frame(self.screen), self));
         }
         seen
     }
@@ -118,7 +118,7 @@ impl Player {
 
     /// Runs for `seconds` as a real cluster would, which reports every 150 ms. Returns the frames that the page shows of that.
     fn watch_late(&mut self, seconds: u64, script: impl Fn(&mut Self, u64)) -> Vec<(Frame, ClusterView)> {
-        let mut film = Film::new(Source::Real);
+        let mut scheduler = LiveScheduler::new(Source::Real);
         let mut delay = Delay::default();
         let mut reported = 0;
         let mut seen = Vec::new();
@@ -138,8 +138,8 @@ impl Player {
                 reported = self.events.len();
             }
 
-            let screen = delay.advance(&mut film, self.world.now());
-            let frame = film.frame(screen);
+            let screen = delay.advance(&mut scheduler, self.world.now());
+            let frame = scheduler.frame(screen);
             assert!(self.world.now().ms_since(frame.time) <= MAX_DELAY_MS);
             seen.push((frame.clone(), delay.view(frame.time).unwrap()));
         }
@@ -157,7 +157,7 @@ impl Player {
     }
 
     fn stages(&self) -> Vec<Stage> {
-        self.film.journey(self.world.now()).unwrap().1
+        self.scheduler.journey(self.world.now()).unwrap().1
     }
 }
 
@@ -202,22 +202,22 @@ fn passage(frame: &Frame, view: &ClusterView) -> Option<(Channel, usize, i64)> {
 #[test]
 fn a_rewound_frame_is_the_frame_that_was_played() {
     let mut player = Player::open("shop");
-    let describe = |film: &Film, frame: Frame| {
-        let stages = film.journey(frame.time).map(|(_, stages)| stages);
-        (frame.pace, frame.flights, frame.slides, stages, film.history(frame.time).ballots().len())
+    let describe = |scheduler: &LiveScheduler, frame: Frame| {
+        let stages = scheduler.journey(frame.time).map(|(_, stages)| stages);
+        (frame.pace, frame.flights, frame.slides, stages, scheduler.history(frame.time).ballots().len())
     };
     let mut played = Vec::new();
     for action in ["kill 1", "another-consumer 1101", "kill 101", "start 1", "kill 1102"] {
         player.produce(action);
         player.act(action);
-        played.extend(player.watch(17.0, |frame, it| (it.screen, frame.time, describe(&it.film, frame))));
+        played.extend(player.watch(17.0, |frame, it| (it.screen, frame.time, describe(&it.scheduler, frame))));
         // The next action belongs to this frame's instant.
         played.retain(|(_, time, _)| *time < player.world.now());
     }
 
     for (screen, time, seen) in played {
-        assert!(player.film.clock().time(screen).0.abs_diff(time.0) <= 1);
-        assert_eq!(describe(&player.film, player.film.frame(screen)), seen);
+        assert!(player.scheduler.clock().time(screen).0.abs_diff(time.0) <= 1);
+        assert_eq!(describe(&player.scheduler, player.scheduler.frame(screen)), seen);
     }
 }
 
@@ -328,7 +328,7 @@ fn a_step_stays_until_it_has_been_read() {
 fn neither_a_press_nor_a_higher_speed_waits_for_a_reader() {
     let joined = |is_sped_up: bool| {
         let mut player = Player::with_narratives("shop", Some(Narratives::default()));
-        player.film.is_sped_up = is_sped_up;
+        player.scheduler.is_sped_up = is_sped_up;
         player.act("another-consumer 1101");
         assert_ne!(player.flights(0.3), []);
         while player.narrative().unwrap().steps.len() < 2 {
@@ -366,11 +366,11 @@ fn one_record_is_followed_at_a_time_for_at_most_half_of_the_time() {
 #[test]
 fn no_routine_record_is_followed_during_a_wait_or_at_a_higher_speed() {
     let mut player = Player::open("shop");
-    player.film.is_sped_up = true;
+    player.scheduler.is_sped_up = true;
     player.watch(2.0, |_, _| ());
     assert_eq!(player.flights(8.0), []);
 
-    player.film.is_sped_up = false;
+    player.scheduler.is_sped_up = false;
     assert_ne!(player.flights(8.0), []);
     player.act("kill 1102");
     assert_eq!(player.flights(6.0), []);
@@ -412,7 +412,7 @@ fn a_split_vote_and_its_second_round_can_be_read() {
     );
     assert_eq!(words, ["Pre-vote", "Yes", "Vote", "No", "Pre-vote", "Yes", "Vote", "Yes", "Metadata", "Stored"]);
 
-    let ballots = player.film.history(player.world.now()).ballots();
+    let ballots = player.scheduler.history(player.world.now()).ballots();
     let votes: Vec<_> =
         ballots.iter().filter(|it| !it.is_pre_vote).map(|it| (it.epoch, it.rejection.is_none())).collect();
     assert_eq!(votes, [(2, false), (2, false), (3, true)]);
@@ -431,7 +431,7 @@ fn a_rebalance_releases_a_wire_and_gives_it_to_the_new_member() {
     let mut player = Player::open("shop");
     player.act("another-consumer 1101");
     let seen = player.watch(25.0, |frame, it| {
-        it.film.history(frame.time).value(&orders(2), &Mark::Reader("billing".into())).unwrap()
+        it.scheduler.history(frame.time).value(&orders(2), &Mark::Reader("billing".into())).unwrap()
     });
     assert_eq!(changes(seen), [1102, NOBODY, 1103]);
 }
@@ -471,7 +471,10 @@ fn a_record_that_expires_in_the_producer_fails_and_no_other_takes_its_place() {
         player.watch(seconds_before, |_, _| ());
         player.produce("expires");
         assert!(
-            player.watch(135.0, |frame, it| it.film.journey(frame.time).is_some()).iter().all(|is_shown| *is_shown)
+            player
+                .watch(135.0, |frame, it| it.scheduler.journey(frame.time).is_some())
+                .iter()
+                .all(|is_shown| *is_shown)
         );
 
         BROKERS.iter().for_each(|id| player.act(&format!("start {id}")));
@@ -520,7 +523,7 @@ fn a_stale_leaders_records_diverge_and_are_lost() {
         let [old, new] = [stale, player.leader()].map(|id| view.replica(id, &orders(0)).unwrap());
         let headline = view.headline().into_iter().find(|it| it.partition.name == orders(0)).unwrap();
         for record in &old.tail {
-            let tile = replica::tile(&view, player.film.history(view.at), &headline, old, record.offset).unwrap();
+            let tile = replica::tile(&view, player.scheduler.history(view.at), &headline, old, record.offset).unwrap();
             assert_eq!(tile.kind, if new.tail.contains(record) { TileKind::Record } else { TileKind::Diverged });
         }
         player.act("heal");
@@ -551,7 +554,7 @@ fn the_clock_hurries_only_while_the_engine_holds_a_deadline() {
         player.watch(10.0, |_, _| ());
         player.act("cut 1 2");
         (0..16).any(|_| {
-            player.film.observe_deadlines(&player.world.view());
+            player.scheduler.observe_deadlines(&player.world.view());
             player.watch(0.5, |frame, _| frame.pace).contains(&Pace::FastForward(10))
         })
     };
@@ -562,12 +565,12 @@ fn the_clock_hurries_only_while_the_engine_holds_a_deadline() {
 }
 
 #[test]
-fn a_film_that_lacks_the_event_of_a_cut_takes_it_from_the_view() {
+fn a_scheduler_that_lacks_the_event_of_a_cut_takes_it_from_the_view() {
     let mut player = Player::open("shop");
     player.act("cut 1 101");
-    player.film = Film::new(Source::Simulated { rate: 1 });
-    player.film.restore_faults(&player.world.view());
-    player.screen = player.film.clock().screen(player.world.now());
+    player.scheduler = LiveScheduler::new(Source::Simulated { rate: 1 });
+    player.scheduler.restore_faults(&player.world.view());
+    player.screen = player.scheduler.clock().screen(player.world.now());
 
     let flights = player.watch(8.0, |frame, _| frame.flights).concat();
     let on_link =

@@ -6,7 +6,7 @@ pub use lab_picture::Scene;
 
 use crate::{
     format::{markdown, words::Inline},
-    step::Direction,
+    step::StepSpec,
 };
 
 /// Returns the kinds of element that `scene` draws, such as `isr` or `broker`. A lesson step can highlight
@@ -253,7 +253,7 @@ pub struct SceneStep {
     /// The source text of the step's `done` expression, which becomes true when the step is complete.
     pub(crate) until: Option<String>,
     /// The step's own picture. `scene` is then drawn only for questions that play their outcome.
-    pub(crate) direction: Option<Box<Direction>>,
+    pub(crate) spec: Option<Box<StepSpec>>,
 }
 
 /// Java code shown next to a lesson step.
@@ -276,7 +276,7 @@ impl SceneStep {
         code: None,
         diagram: None,
         until: None,
-        direction: None,
+        spec: None,
     };
 
     /// Whether the learner writes an alert rule in this step.

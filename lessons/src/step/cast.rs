@@ -190,7 +190,7 @@ impl Cast {
 fn holder(lesson: &Lesson, plan: &Plan, ending: &Progress, source: &Source) -> Option<Holder> {
     let Source::Declared(index) = source else { return None };
     let opening = &plan.opening;
-    let RowKind::Shelf { part, keys, values, .. } = &opening.direction(lesson).rows[*index].kind else { return None };
+    let RowKind::Shelf { part, keys, values, .. } = &opening.spec(lesson).rows[*index].kind else { return None };
     let evidence = &ending.evidence;
 
     let argument = |function: &str| {

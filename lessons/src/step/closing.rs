@@ -1,8 +1,8 @@
-//! The closing questions of a directed lesson: the cluster that they are about, and the take that "Show me" plays.
+//! The closing questions of a directed lesson: the cluster that they are about, and the run that "Show me" plays.
 
 use std::rc::Rc;
 
-use super::{Direction, Opening, Take, of, take::Moment};
+use super::{Opening, StepRun, StepSpec, of, run::Moment};
 use crate::{
     format::model::{Lesson, Step, StepKind, Template},
     questions::quiz,
@@ -23,15 +23,15 @@ pub(crate) fn lend_pictures(steps: &mut [Step], templates: &[Template]) {
         // The rows of a free step may depend on its knobs.
         let others = steps.iter().enumerate().filter_map(|(at, step)| Some((at, of(step)?)));
         let others = others.filter(|(_, it)| it.has_subject() && it.play.is_none());
-        let likeness = |it: &Direction| {
+        let likeness = |it: &StepSpec| {
             let rows = own.subject.iter().filter(|row| it.subject.contains(row)).count();
             (rows, shared_words(&template.lines, &it.lines))
         };
         let Some((lender, picture)) = others.rev().max_by_key(|(_, it)| likeness(it)) else { continue };
 
-        let direction = if own.subject.is_empty() { borrowed(picture, own) } else { own.clone() };
+        let spec = if own.subject.is_empty() { borrowed(picture, own) } else { own.clone() };
         if let Some(scene) = &mut steps[index].scene {
-            scene.direction = Some(Box::new(Direction { lender: Some(lender), ..direction }));
+            scene.spec = Some(Box::new(StepSpec { lender: Some(lender), ..spec }));
         }
     }
 }
@@ -42,7 +42,7 @@ fn shared_words(lines: &[String], others: &[String]) -> usize {
     words.filter(|word| others.iter().any(|line| line.split(' ').any(|it| it == *word))).count()
 }
 
-fn borrowed(picture: &Direction, question: &Direction) -> Direction {
+fn borrowed(picture: &StepSpec, question: &StepSpec) -> StepSpec {
     // A declared row tells what happens in its own step, which need not be true in the question.
     let is_declared = |name: &String| picture.rows.iter().any(|row| row.name == *name);
     let mut subject = picture.subject.clone();
@@ -50,7 +50,7 @@ fn borrowed(picture: &Direction, question: &Direction) -> Direction {
         subject.retain(|name| !is_declared(name));
     }
 
-    Direction {
+    StepSpec {
         subject,
         rows: picture.rows.clone(),
         sampled: picture.sampled.clone(),
@@ -61,23 +61,23 @@ fn borrowed(picture: &Direction, question: &Direction) -> Direction {
     }
 }
 
-impl Take {
-    /// Returns the take at whose ending the question of `step` is asked, if that has lines to play. So that no step's
-    /// faults remain, this is the lesson's start, or else the first of `takes` after which the question can be asked.
-    pub fn before_question(lesson: &Lesson, step: usize, takes: &[Rc<Self>]) -> Option<Rc<Self>> {
+impl StepRun {
+    /// Returns the run at whose ending the question of `step` is asked, if that has lines to play. So that no step's
+    /// faults remain, this is the lesson's start, or else the first of `runs` after which the question can be asked.
+    pub fn before_question(lesson: &Lesson, step: usize, runs: &[Rc<Self>]) -> Option<Rc<Self>> {
         let template = played(&lesson.steps[step], &lesson.quizzes)?;
         let (start, begin) = Moment::at_start(lesson, &lesson.scenario).ok()?;
         let opening = Opening::at(lesson, &start.progress);
         let start = Rc::new(Self::between(lesson, opening, start.clone(), start, begin));
 
-        let can_ask = |take: &&Rc<Self>| {
-            let Moment { world, progress } = &take.ending;
-            quiz::ask(lesson, template, &take.outcome.variables, &progress.evidence, world, lesson.seed).is_ok()
+        let can_ask = |run: &&Rc<Self>| {
+            let Moment { world, progress } = &run.ending;
+            quiz::ask(lesson, template, &run.outcome.variables, &progress.evidence, world, lesson.seed).is_ok()
         };
-        [&start].into_iter().chain(takes.iter().filter(|take| take.step < step)).find(can_ask).cloned()
+        [&start].into_iter().chain(runs.iter().filter(|run| run.step < step)).find(can_ask).cloned()
     }
 
-    /// Plays the question of `step`, as it is asked with `seed` at this take's ending.
+    /// Plays the question of `step`, as it is asked with `seed` at this run's ending.
     ///
     /// # Errors
     /// Fails if the step has no such question, or it cannot be asked there.

@@ -15,7 +15,7 @@ use lab_sim::goal::{Expr, Fact, Value};
 
 pub(super) use self::declared::series;
 use super::{
-    Captions, Direction, Plan,
+    Captions, Plan, StepSpec,
     picture::{Body, DeedKind, Jump, Note, Party, Picture, Row, Tone},
     plan::{PlannedRow, Source},
 };
@@ -28,7 +28,7 @@ use crate::{
 struct Context<'a> {
     lesson: &'a Lesson,
     plan: &'a Plan,
-    direction: &'a Direction,
+    spec: &'a StepSpec,
     captions: Captions<'a>,
     progress: &'a Progress,
     view: &'a ClusterView,
@@ -40,7 +40,7 @@ pub(super) fn picture(lesson: &Lesson, plan: &Plan, progress: &Progress, has_sta
     let cx = Context {
         lesson,
         plan,
-        direction: plan.opening.direction(lesson),
+        spec: plan.opening.spec(lesson),
         captions: Captions::of(lesson, plan.opening.step),
         progress,
         view: progress.evidence.view(),

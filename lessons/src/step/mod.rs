@@ -1,9 +1,9 @@
 //! Directed steps, in which the step decides what is drawn. The picture is a stack of rows, computed from the step's
 //! declaration and from the cluster's events up to the playback position.
 //!
-//! `raw` and `read` load the declaration, which is in this file. `take` simulates a step in advance, `plan` derives
+//! `raw` and `read` load the declaration, which is in this file. `run` simulates a step in advance, `plan` derives
 //! from its ending what to draw, and `draw` fills the rows of a `picture`. `wiring` joins them to each other and to
-//! the rest of the `cast`, which gives their `surroundings`, and `reel` sets them in motion.
+//! the rest of the `cast`, which gives their `surroundings`, and `scheduler` sets them in motion.
 //! The page turns that into HTML.
 //!
 //! Only the page uses this module, so its names may change between releases.
@@ -16,10 +16,10 @@ mod plan;
 mod prediction;
 pub(crate) mod raw;
 pub(crate) mod read;
-pub mod reel;
+mod run;
+pub mod scheduler;
 mod surroundings;
 mod system;
-mod take;
 mod text;
 mod tiers;
 mod traffic;
@@ -31,8 +31,8 @@ use lab_sim::goal::{Expr, Value};
 use self::picture::Tone;
 pub use self::{
     plan::{Opening, Plan},
+    run::{Outcome, StepRun, runs_up_to},
     surroundings::{Actor, Leg, Link, LinkKind, Surroundings},
-    take::{Outcome, Take, takes_up_to},
     text::{Captions, fields, named_values},
 };
 pub use crate::deprecated::step::*;
@@ -47,7 +47,7 @@ pub const MAX_COLUMNS: i64 = 8;
 
 /// What a step draws, and how the learner takes part.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Direction {
+pub struct StepSpec {
     /// The rows, such as `log:orders-0`. Without any, the step keeps the previous step's picture.
     pub(crate) subject: Vec<String>,
     /// The `[row.NAME]` tables that the subject names.
@@ -183,7 +183,7 @@ pub(crate) struct Card {
     pub gauge: Option<(Expr, Expr)>,
 }
 
-impl Direction {
+impl StepSpec {
     /// Whether the step asks for a prediction before its lines run.
     pub fn is_prediction(&self) -> bool {
         !self.options.is_empty() && self.play.is_none()
@@ -262,8 +262,8 @@ impl Domain {
 }
 
 /// Returns the direction of `step`, if its lesson is directed.
-pub fn of(step: &Step) -> Option<&Direction> {
-    step.scene.as_ref()?.direction.as_deref()
+pub fn of(step: &Step) -> Option<&StepSpec> {
+    step.scene.as_ref()?.spec.as_deref()
 }
 
 pub fn is_directed(lesson: &Lesson) -> bool {
@@ -274,15 +274,15 @@ pub fn is_directed(lesson: &Lesson) -> bool {
 pub fn unchecked_claims(lesson: &Lesson) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (index, step) in lesson.steps.iter().enumerate() {
-        let Some(direction) = of(step) else { continue };
+        let Some(spec) = of(step) else { continue };
         let captions = Captions::of(lesson, index);
 
-        if direction.is_prediction() && direction.right.is_none() {
+        if spec.is_prediction() && spec.right.is_none() {
             let problem = "the prediction does not name its right option";
             found.push(lesson.diagnostic(&captions.key, problem, "write right = \"NAME\""));
         }
 
-        for callout in direction.callouts.iter().filter(|callout| callout.tone != Tone::Plain) {
+        for callout in spec.callouts.iter().filter(|callout| callout.tone != Tone::Plain) {
             let has_condition = callout.at.is_some() || callout.when.is_some() || callout.holds.is_some();
             let has_value = captions.first("callout", &callout.name).contains('{');
             if !has_condition && !has_value {

@@ -11,7 +11,7 @@ use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Fact, Value, occurrences};
 
 use super::{
-    Callout, Captions, Direction, MAX_COLUMNS, RowKind,
+    Callout, Captions, MAX_COLUMNS, RowKind, StepSpec,
     cast::Cast,
     draw, marks, of,
     picture::{Axis, Note, Picture, Tone},
@@ -120,12 +120,12 @@ impl Opening {
         }
     }
 
-    pub(super) fn direction<'a>(&self, lesson: &'a Lesson) -> &'a Direction {
+    pub(super) fn spec<'a>(&self, lesson: &'a Lesson) -> &'a StepSpec {
         of(&lesson.steps[self.step]).expect("only a directed step is opened")
     }
 
     pub(super) fn needs_samples(&self, lesson: &Lesson) -> bool {
-        self.direction(lesson)
+        self.spec(lesson)
             .rows
             .iter()
             .any(|row| matches!(row.kind, RowKind::Plot { .. } | RowKind::Bands(_) | RowKind::Traffic(_)))
@@ -136,14 +136,14 @@ impl Opening {
         if !self.needs_samples(lesson) {
             return;
         }
-        let direction = self.direction(lesson);
+        let spec = self.spec(lesson);
         // A step has many samples, and evaluating every value for each would delay the result of a try.
         let mut variables = progress.facts.clone();
-        for definition in lesson.live.iter().filter(|(name, _)| direction.sampled.contains(name)) {
+        for definition in lesson.live.iter().filter(|(name, _)| spec.sampled.contains(name)) {
             let _ = variables.define(std::slice::from_ref(definition), &progress.evidence);
         }
         let scope = variables.scope(&progress.evidence);
-        let series = direction.rows.iter().flat_map(|row| draw::series(&row.kind));
+        let series = spec.rows.iter().flat_map(|row| draw::series(&row.kind));
         let values = series.map(|value| value.eval(&scope).unwrap_or_default()).collect();
         self.samples.push((progress.evidence.view().at, values));
     }
@@ -152,7 +152,7 @@ impl Opening {
 impl Plan {
     /// Plans the step that began with `opening` and has reached `ending`.
     pub fn new(lesson: &Lesson, opening: Opening, ending: &Progress) -> Self {
-        let direction = opening.direction(lesson);
+        let spec = opening.spec(lesson);
         let view = ending.evidence.view();
         let has_offsets = glossary::word("offset").is_none_or(|word| word.is_known_in(lesson.number));
         let mut plan = Self {
@@ -165,14 +165,14 @@ impl Plan {
             problems: Vec::new(),
         };
 
-        for row in &direction.subject {
+        for row in &spec.subject {
             let row = plan.opening.variables.fill(row);
-            if plan.add_rows(&row, direction, view).is_none() {
+            if plan.add_rows(&row, spec, view).is_none() {
                 plan.problems
                     .push(format!("the row {row} names something that does not exist, or has no log above it"));
             }
         }
-        for callout in &direction.callouts {
+        for callout in &spec.callouts {
             if let Err(problem) = plan.add_note(lesson, callout, ending) {
                 plan.problems.push(format!("the callout {} {problem}", callout.name));
             }
@@ -190,7 +190,7 @@ impl Plan {
 
     /// Returns the ID of the row that has the step's button.
     pub fn control(&self, lesson: &Lesson) -> Option<String> {
-        Some(self.opening.variables.fill(self.opening.direction(lesson).control.as_ref()?))
+        Some(self.opening.variables.fill(self.opening.spec(lesson).control.as_ref()?))
     }
 
     /// Whether the picture has a plot, bands or rates.
@@ -204,9 +204,9 @@ impl Plan {
         &facts[facts.partition_point(|fact| fact.event < self.opening.since)..]
     }
 
-    fn add_rows(&mut self, text: &str, direction: &Direction, view: &ClusterView) -> Option<()> {
+    fn add_rows(&mut self, text: &str, spec: &StepSpec, view: &ClusterView) -> Option<()> {
         if let Some(PlannedRow { source: Source::Tiers(outline), .. }) = self.rows.last_mut()
-            && outline.adopt(text, direction)
+            && outline.adopt(text, spec)
         {
             return Some(());
         }
@@ -263,7 +263,7 @@ impl Plan {
                 add(kind.into(), Source::Tiers(Outline::parse(name, view, &mut self.problems)), None);
             }
             // A lesson of an earlier release may have declared a row with this name.
-            system::ROW if direction.rows.iter().all(|row| row.name != text) => {
+            system::ROW if spec.rows.iter().all(|row| row.name != text) => {
                 let names = Vec::from_iter(name.split_whitespace().map(String::from));
                 let unknown = names.iter().filter(|name| !System::can_draw(view, name));
                 self.problems.extend(
@@ -284,7 +284,7 @@ impl Plan {
                 let has_lag = kind == "piles";
                 add(text.into(), Source::Group { group: group.into(), topic: topic.into(), partitions, has_lag }, None);
             }
-            _ => add(text.into(), Source::Declared(direction.rows.iter().position(|row| row.name == text)?), None),
+            _ => add(text.into(), Source::Declared(spec.rows.iter().position(|row| row.name == text)?), None),
         }
         Some(())
     }
@@ -363,7 +363,7 @@ impl Plan {
 
     fn choose_columns(&mut self, lesson: &Lesson, ending: &Progress) {
         let variables = ending.variables(lesson);
-        let declared = self.opening.direction(lesson).offsets.as_ref();
+        let declared = self.opening.spec(lesson).offsets.as_ref();
         let declared = declared.and_then(|offsets| match offsets.eval(&variables.scope(&ending.evidence)).ok()? {
             Value::List(ends) => Some((ends.first()?.as_int()?, ends.last()?.as_int()?)),
             _ => None,

@@ -1,16 +1,16 @@
 //! Plans the picture of a prediction that has not started. It has the layout of the result, but draws only what the
 //! premise has, because a slot, wire or scale that is made for the ending would give the answer away.
 
-use super::{MAX_COLUMNS, Plan, Take, draw, picture::Axis, plan::Source};
+use super::{MAX_COLUMNS, Plan, StepRun, draw, picture::Axis, plan::Source};
 use crate::format::model::Lesson;
 
 /// The length of a time axis until the run's own is known.
 const AXIS_MS: u64 = 10_000;
 
-impl Take {
+impl StepRun {
     /// Returns the plan that is drawn until the step starts.
     pub fn waiting_plan(&self, lesson: &Lesson) -> Plan {
-        if !self.plan.opening.direction(lesson).is_prediction() {
+        if !self.plan.opening.spec(lesson).is_prediction() {
             return self.plan.clone();
         }
 

@@ -8,10 +8,10 @@ use lab_sim::goal::{Expr, Value, event_fields};
 use toml::Spanned;
 
 use super::{
-    Callout, Card, DeclaredRow, Direction, Domain, Hop, Knob, Play, RowKind, Track, fields,
+    Callout, Card, DeclaredRow, Domain, Hop, Knob, Play, RowKind, StepSpec, Track, fields,
     picture::{Heading, Tone},
     raw::{RawCallout, RawItem, RawKnob, RawNamed, RawRow},
-    take::{HISTORY_MARK, split_condition},
+    run::{HISTORY_MARK, split_condition},
     text::PICTURE,
     traffic::PER_SECOND,
 };
@@ -227,13 +227,13 @@ impl Reader<'_> {
     }
 
     /// Reads what `step` draws and asks. `rows` are the lesson's declared rows.
-    pub(crate) fn direction(
+    pub(crate) fn spec(
         &mut self,
         lesson: &RawLesson,
         step: &RawStep,
         rows: &[DeclaredRow],
         names: &[String],
-    ) -> Direction {
+    ) -> StepSpec {
         let names = &variables(lesson, names, false);
         self.check_kind(step);
         let drawn = if step.subject.is_empty() { &step.show_me } else { &step.subject };
@@ -262,7 +262,7 @@ impl Reader<'_> {
         let subject = texts(drawn);
         let done = step.done.as_ref().map(|done| waiting_lines(done.get_ref()));
         self.check_step_words(step);
-        Direction {
+        StepSpec {
             rows: rows.iter().filter(|row| subject.contains(&row.name)).cloned().collect(),
             sampled: sampled_values(lesson, &subject),
             subject,

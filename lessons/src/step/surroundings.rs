@@ -181,7 +181,7 @@ impl Plan {
             return Surroundings::default();
         }
 
-        let is_asking = self.opening.direction(lesson).right.is_some() && view.at <= self.opening.view.at;
+        let is_asking = self.opening.spec(lesson).right.is_some() && view.at <= self.opening.view.at;
         let links = wiring::links(self, picture, view, is_asking);
         let mut actors: Vec<Actor> = Vec::new();
         for link in &links {

@@ -3,7 +3,7 @@
 use lab_picture::system::is_relevant;
 use lab_runtime::trace::Event;
 
-use super::take::Moment;
+use super::run::Moment;
 
 /// It is empty on a live cluster, which runs no applications.
 #[derive(Clone, Debug, Default)]

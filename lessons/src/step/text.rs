@@ -5,7 +5,7 @@ use std::hash::Hasher;
 use lab_common::order::Order;
 use lab_sim::goal::{Fact, Value};
 
-use super::{Direction, Knob, picture::duration};
+use super::{Knob, StepSpec, picture::duration};
 use crate::format::{
     fill::{Variables, placeholders},
     model::Lesson,
@@ -70,8 +70,8 @@ impl<'a> Captions<'a> {
 
     /// Returns a prediction's options as (name, text), in the order in which they are shown. Numbers are sorted. Other
     /// texts are shuffled, because authors tend to put the right one in the same place.
-    pub fn options(&self, direction: &Direction, premise: &Variables) -> Vec<(String, String)> {
-        let names = direction.options.iter().map(|(name, _)| name);
+    pub fn options(&self, spec: &StepSpec, premise: &Variables) -> Vec<(String, String)> {
+        let names = spec.options.iter().map(|(name, _)| name);
         let mut options: Vec<_> = names.map(|name| (name.clone(), premise.fill(self.first("option", name)))).collect();
         // A literal number is written as code, like every digit in a lesson's text.
         for (_, text) in options.iter_mut().filter(|(_, text)| text.trim_matches('`').parse::<i64>().is_ok()) {

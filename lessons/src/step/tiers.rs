@@ -4,7 +4,7 @@ use lab_common::id::TopicPartition;
 use lab_picture::tiers::{COORDINATOR, REGISTRY};
 use lab_runtime::view::ClusterView;
 
-use super::{Direction, RowKind, draw::leader_log};
+use super::{RowKind, StepSpec, draw::leader_log};
 
 /// The sign between two tiers.
 pub(super) const SEPARATOR: char = '>';
@@ -71,9 +71,9 @@ impl Outline {
     }
 
     /// Takes the declared row `name` as a tray, if it is the shelf of an actor. Returns whether it is.
-    pub fn adopt(&mut self, name: &str, direction: &Direction) -> bool {
-        let Some(index) = direction.rows.iter().position(|row| row.name == name) else { return false };
-        let RowKind::Shelf { part: Some(part), .. } = &direction.rows[index].kind else { return false };
+    pub fn adopt(&mut self, name: &str, spec: &StepSpec) -> bool {
+        let Some(index) = spec.rows.iter().position(|row| row.name == name) else { return false };
+        let RowKind::Shelf { part: Some(part), .. } = &spec.rows[index].kind else { return false };
         let Some((_, owner)) = part.split_once(':') else { return false };
 
         let is_actor = self.writer == owner || self.readers.iter().any(|reader| reader == owner);

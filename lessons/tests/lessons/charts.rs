@@ -5,9 +5,9 @@ use std::{collections::BTreeMap, rc::Rc};
 use lab_lessons::{
     FOLDERS, Lesson, LessonFiles, lesson, step,
     step::{
-        Take,
+        StepRun,
         picture::{Band, Body, Shade, Tone, Traffic},
-        reel::Reel,
+        scheduler::StepScheduler,
     },
 };
 
@@ -19,21 +19,21 @@ fn edited(from: &str, to: &str) -> LessonFiles {
     files
 }
 
-fn takes(lesson: &Lesson, last_step: usize) -> Vec<Rc<Take>> {
-    let mut takes = Vec::new();
-    step::takes_up_to(lesson, last_step, &mut takes).expect("the steps run");
-    takes
+fn runs(lesson: &Lesson, last_step: usize) -> Vec<Rc<StepRun>> {
+    let mut runs = Vec::new();
+    step::runs_up_to(lesson, last_step, &mut runs).expect("the steps run");
+    runs
 }
 
-fn bands(lesson: &Lesson, take: &Take) -> Vec<Band> {
-    let rows = take.plan.draw(lesson, &take.ending.progress, true).rows;
+fn bands(lesson: &Lesson, run: &StepRun) -> Vec<Band> {
+    let rows = run.plan.draw(lesson, &run.ending.progress, true).rows;
     rows.into_iter().flat_map(|row| if let Body::Bands(bands) = row.body { bands } else { Vec::new() }).collect()
 }
 
-/// Returns the first row of `take` at its premise and at its ending.
-fn traffic(lesson: &Lesson, take: &Take) -> [Traffic; 2] {
-    [(&take.premise, false), (&take.ending, true)].map(|(moment, has_started)| {
-        match take.plan.draw(lesson, &moment.progress, has_started).rows.remove(0).body {
+/// Returns the first row of `run` at its premise and at its ending.
+fn traffic(lesson: &Lesson, run: &StepRun) -> [Traffic; 2] {
+    [(&run.premise, false), (&run.ending, true)].map(|(moment, has_started)| {
+        match run.plan.draw(lesson, &moment.progress, has_started).rows.remove(0).body {
             Body::Traffic(traffic) => traffic,
             other => panic!("{other:?} is not a link"),
         }
@@ -46,14 +46,14 @@ fn a_state_has_one_colour_in_the_whole_course_and_differs_from_the_next() {
     let mut faults = Vec::new();
     for files in FOLDERS.iter().filter(|files| files.lesson.contains("\"bands\"")) {
         let lesson = Lesson::read(files).expect("a lesson");
-        let mut takes = takes(&lesson, lesson.steps.len() - 1);
+        let mut runs = runs(&lesson, lesson.steps.len() - 1);
         for (index, step) in lesson.steps.iter().enumerate() {
-            if let Some(direction) = step::of(step).filter(|it| it.play.is_some()) {
-                takes.push(Take::of_try(&lesson, index, &direction.starting_knobs()).expect("a try").into());
+            if let Some(spec) = step::of(step).filter(|it| it.play.is_some()) {
+                runs.push(StepRun::of_try(&lesson, index, &spec.starting_knobs()).expect("a try").into());
             }
         }
 
-        for band in takes.iter().flat_map(|take| bands(&lesson, take)).filter(|band| band.scale.is_none()) {
+        for band in runs.iter().flat_map(|run| bands(&lesson, run)).filter(|band| band.scale.is_none()) {
             for period in &band.periods {
                 let first = *shades.entry(period.text.clone()).or_insert(period.shade());
                 if first != period.shade() {
@@ -88,14 +88,14 @@ fn a_band_of_quantities_is_a_line_and_one_of_identities_is_not() {
         files.lesson = text.replace("[live]", &format!("[live]\ndrawn = '{value}'")).leak();
         let lesson = Lesson::read(&files).expect("a lesson");
 
-        assert_eq!(bands(&lesson, &takes(&lesson, 0)[0])[0].scale.is_some(), is_line, "{value}");
+        assert_eq!(bands(&lesson, &runs(&lesson, 0)[0])[0].scale.is_some(), is_line, "{value}");
     }
 }
 
 #[test]
 fn a_copy_fills_the_leaders_link_and_the_new_replica() {
     let lesson = lesson("scaling-out").expect("a lesson");
-    let [before, after] = traffic(&lesson, &takes(&lesson, 1)[1]);
+    let [before, after] = traffic(&lesson, &runs(&lesson, 1)[1]);
     let percent_used = |traffic: &Traffic| {
         let sent: i64 = traffic.streams.iter().filter(|it| it.from == 1).map(|it| it.rate.value).sum();
         100 * sent / traffic.stations[1].limit.as_ref().expect("a limit").value
@@ -109,7 +109,7 @@ fn a_copy_fills_the_leaders_link_and_the_new_replica() {
 #[test]
 fn a_stream_of_events_has_the_rate_of_its_load() {
     let lesson = lesson("quotas").expect("a lesson");
-    let rates = traffic(&lesson, &takes(&lesson, 0)[0]).map(|traffic| traffic.streams[1].rate.value);
+    let rates = traffic(&lesson, &runs(&lesson, 0)[0]).map(|traffic| traffic.streams[1].rate.value);
 
     assert_eq!(rates, [0, 5 * 800]);
 }
@@ -117,18 +117,18 @@ fn a_stream_of_events_has_the_rate_of_its_load() {
 #[test]
 fn nothing_names_the_failed_broker_before_the_learner_has() {
     let lesson = lesson("monitoring").expect("a lesson");
-    let takes = takes(&lesson, 1);
-    let [premise, _] = traffic(&lesson, &takes[1]);
+    let runs = runs(&lesson, 1);
+    let [premise, _] = traffic(&lesson, &runs[1]);
     assert!(premise.streams.is_empty() && premise.stations[..3].iter().all(|it| it.card.party.tone == Tone::Absent));
 
-    let take = &takes[0];
-    let reel = Reel::new(&lesson, take);
+    let run = &runs[0];
+    let scheduler = StepScheduler::new(&lesson, run);
     let mut replay =
-        lab_sim::sim::timeline::beginning_with(take.premise.world.clone(), take.ending.world.actions().to_vec());
-    let screen = reel.length() / 2.0;
-    replay.seek(reel.time(screen));
-    let picture = take.plan.draw(&lesson, &take.premise.progress, true);
-    assert!(reel.frame(screen, &picture, &replay.world().view()).countdowns.is_empty());
+        lab_sim::sim::timeline::beginning_with(run.premise.world.clone(), run.ending.world.actions().to_vec());
+    let screen = scheduler.length() / 2.0;
+    replay.seek(scheduler.time(screen));
+    let picture = run.plan.draw(&lesson, &run.premise.progress, true);
+    assert!(scheduler.frame(screen, &picture, &replay.world().view()).countdowns.is_empty());
 }
 
 #[test]

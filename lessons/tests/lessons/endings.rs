@@ -1,7 +1,7 @@
 //! Tests that a prediction's picture does not depend on its outcome, and that "Show me" starts without earlier faults.
 
 use lab_core::view::ProcessState;
-use lab_lessons::{Lesson, LessonFiles, lesson, step, step::Take};
+use lab_lessons::{Lesson, LessonFiles, lesson, step, step::StepRun};
 
 const PREDICTION: &str = r#"
 [start]
@@ -53,14 +53,14 @@ fn predictions_that_differ_only_in_their_outcome_look_the_same_until_they_start(
         let text = PREDICTION.replace("LINES", lines).leak();
         let lesson = Lesson::read(&LessonFiles { name: "payments", lesson: text, words: WORDS, quiz: "" });
         let lesson = lesson.expect("a lesson");
-        let mut takes = Vec::new();
-        step::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
+        let mut runs = Vec::new();
+        step::runs_up_to(&lesson, 0, &mut runs).expect("the step runs");
 
-        let take = &takes[0];
-        let premise = &take.premise.progress;
-        [take.waiting_plan(&lesson), take.plan.clone()].map(|plan| {
+        let run = &runs[0];
+        let premise = &run.premise.progress;
+        [run.waiting_plan(&lesson), run.plan.clone()].map(|plan| {
             let picture = plan.draw(&lesson, premise, false);
-            (take.plan.surroundings(&lesson, &picture, premise.evidence.view()), picture, plan.ends_at)
+            (run.plan.surroundings(&lesson, &picture, premise.evidence.view()), picture, plan.ends_at)
         })
     };
 
@@ -74,13 +74,13 @@ fn predictions_that_differ_only_in_their_outcome_look_the_same_until_they_start(
 fn show_me_starts_without_the_faults_of_the_steps() {
     let lesson = lesson("kill-the-leader").expect("a lesson");
     let step = lesson.steps.len() - 2;
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, step, &mut takes).expect("the steps run");
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, step, &mut runs).expect("the steps run");
     let down =
-        |take: &Take| take.ending.world.view().nodes.iter().filter(|it| it.process == ProcessState::Down).count();
-    assert_eq!(down(takes.last().expect("a take")), 1, "the steps leave a broker stopped");
+        |run: &StepRun| run.ending.world.view().nodes.iter().filter(|it| it.process == ProcessState::Down).count();
+    assert_eq!(down(runs.last().expect("a take")), 1, "the steps leave a broker stopped");
 
-    let before = Take::before_question(&lesson, step, &takes).expect("a question with lines");
+    let before = StepRun::before_question(&lesson, step, &runs).expect("a question with lines");
     let shown = before.then_question(&lesson, step, lesson.seed).expect("it plays");
     assert_eq!([down(&before), down(&shown)], [0, 1]);
     let picture = shown.plan.draw(&lesson, &shown.ending.progress, true).to_string();

@@ -13,12 +13,12 @@ use lab_sim::sim::{Scenario, World};
 fn drawn(name: &str, step: &str) -> [Nodes; 2] {
     let lesson = lesson(name).expect("a lesson");
     let index = lesson.steps.iter().position(|it| it.name == step).expect("a step");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, index, &mut takes).expect("the steps run");
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, index, &mut runs).expect("the steps run");
 
-    let take = takes.last().expect("a take");
-    [(&take.premise, false), (&take.ending, true)].map(|(moment, has_started)| {
-        match take.plan.draw(&lesson, &moment.progress, has_started).rows.remove(0).body {
+    let run = runs.last().expect("a take");
+    [(&run.premise, false), (&run.ending, true)].map(|(moment, has_started)| {
+        match run.plan.draw(&lesson, &moment.progress, has_started).rows.remove(0).body {
             Body::Nodes(nodes) => nodes,
             other => panic!("the first row is {other:?}"),
         }

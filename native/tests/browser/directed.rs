@@ -80,11 +80,11 @@ async fn walk(first: usize) {
             let place = format!("{}, step {}", lesson.name, step.name);
             found.extend(faults(&page, &place, LAYOUT).await);
             learner.complete(index).await;
-            if step::of(step).is_some_and(|direction| direction.has_subject()) {
+            if step::of(step).is_some_and(|spec| spec.has_subject()) {
                 found.extend(motion_faults(&page, &place).await);
             }
             found.extend(faults(&page, &format!("{place}, at its end"), LAYOUT).await);
-            if step::of(step).is_some_and(|direction| direction.lender.is_some()) {
+            if step::of(step).is_some_and(|spec| spec.lender.is_some()) {
                 page.press_button("Show me").await;
                 page.until("the lesson's picture", "!!document.querySelector('.dr-stage .dr-row')", |it| it == true)
                     .await;

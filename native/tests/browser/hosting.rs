@@ -19,7 +19,7 @@
 //! - 0.7.0 also has answers of each scoring, and mistakes with their text and their cluster. Its interview holds the
 //!   answer to an open question, and asks the question on the cluster. The page of e05dbebe saved it.
 //! - `absorbed-lessons.json` is local storage with progress in lessons that have since been merged, in the fields of
-//!   0.3.0. `web/src/state/memory/merged.rs` reads it.
+//!   0.3.0. `web/src/state/saved/merged.rs` reads it.
 //!
 //! The serde types of da5608a and 2addba7 read their files and write them back byte for byte.
 //!

@@ -55,12 +55,10 @@ impl<'a> Learner<'a> {
     /// Performs the lesson step at `index` as a learner would, and waits until the page's primary button reads "Next".
     pub async fn complete(&self, index: usize) {
         let (page, step) = (self.page, &self.lesson.steps[index]);
-        let direction = step::of(step);
+        let spec = step::of(step);
         match step.kind {
-            StepKind::Observe if direction.is_some() => {
-                self.perform(direction.is_some_and(|it| it.is_prediction())).await
-            }
-            StepKind::Explain if direction.is_some_and(|it| it.play.is_some()) => self.meet_target().await,
+            StepKind::Observe if spec.is_some() => self.perform(spec.is_some_and(|it| it.is_prediction())).await,
+            StepKind::Explain if spec.is_some_and(|it| it.play.is_some()) => self.meet_target().await,
             StepKind::Predict(_) => {
                 page.find("form", "Question").await;
                 let field = "document.querySelector('form[aria-label=Question] :is(input, textarea)')";

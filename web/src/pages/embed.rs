@@ -159,23 +159,25 @@ fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html 
     let (start, end) = *span;
     // A directed step has a pace of its own.
     let step = snapshot.course.as_ref().and_then(|course| course.directed.as_ref());
-    let has_film = step.is_none();
+    let has_scheduler = step.is_none();
     let [first, last, now] = match step {
         None => [snapshot.playhead.screen_of(start), snapshot.playhead.screen_of(end), snapshot.playhead.screen],
         Some(view) => [0.0, 1.0, view.position.share],
     };
     let percent = (100.0 * (now - first) / (last - first).max(1.0)).clamp(0.0, 100.0);
     let rewind = use_callback((lab.clone(), start), |_: MouseEvent, (lab, start)| lab.seek_in_clip(*start));
-    let toggle =
-        use_callback((lab.clone(), start, has_film && snapshot.now >= end), |_: MouseEvent, (lab, start, is_over)| {
+    let toggle = use_callback(
+        (lab.clone(), start, has_scheduler && snapshot.now >= end),
+        |_: MouseEvent, (lab, start, is_over)| {
             if *is_over {
                 lab.seek_in_clip(*start);
             }
             lab.toggle();
-        });
+        },
+    );
     let oninput = use_callback((lab.clone(), first, last), move |event: InputEvent, (lab, first, last)| {
         let to = first + (last - first) * event.target_unchecked_into::<HtmlInputElement>().value_as_number() / 100.0;
-        if has_film { lab.scrub_in_clip(to) } else { lab.scrub_step(to) }
+        if has_scheduler { lab.scrub_in_clip(to) } else { lab.scrub_step(to) }
     });
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let clock = format!("{:.1} s", *clock_ms as f64 / 1000.0);

@@ -20,7 +20,7 @@ use yew::prelude::*;
 
 use crate::{
     base::{route::Review, script::Script},
-    state::memory::Memory,
+    state::saved::SavedProgress,
 };
 
 /// The id of the HTML element that lists the lesson files, which the page downloads on demand. Its content is JSON that
@@ -94,13 +94,13 @@ pub fn missing(address: &str) -> Vec<&'static str> {
 
 /// Returns the lessons that `review` needs, or else those of the stored interview's remaining questions.
 fn interview_lessons(review: Option<Review>) -> Vec<String> {
-    let memory = Memory::load();
+    let saved = SavedProgress::load();
     let Some(review) = review else {
-        return memory.attempt.map(|attempt| lessons_of(&attempt.rounds[attempt.at..])).unwrap_or_default();
+        return saved.attempt.map(|attempt| lessons_of(&attempt.rounds[attempt.at..])).unwrap_or_default();
     };
 
     let mut names = Vec::new();
-    for answer in memory.reviewed(&review) {
+    for answer in saved.reviewed(&review) {
         names.extend(answers::get(&answer.quiz).map(|model| model.link.lesson.clone()));
         names.extend(answer.teaching_lesson().map(|lesson| lesson.name.to_owned()));
         names.push(answer.lesson);

@@ -8,7 +8,7 @@ use lab_lessons::{
 
 use super::{
     challenge,
-    memory::{Memory, Status},
+    saved::{SavedProgress, Status},
 };
 
 /// A lesson or a challenge on a learning path.
@@ -43,10 +43,10 @@ impl Stop {
         }
     }
 
-    pub(crate) fn status(self, memory: &Memory) -> Status {
+    pub(crate) fn status(self, saved: &SavedProgress) -> Status {
         match self {
-            Self::Lesson(lesson) => memory.status(lesson),
-            Self::Challenge(it) if memory.challenges.contains(it.name) => Status::Done,
+            Self::Lesson(lesson) => saved.status(lesson),
+            Self::Challenge(it) if saved.challenges.contains(it.name) => Status::Done,
             Self::Challenge(_) => Status::NotStarted,
         }
     }
@@ -55,8 +55,8 @@ impl Stop {
         matches!(self, Self::Lesson(_))
     }
 
-    fn is_open(self, memory: &Memory) -> bool {
-        matches!(self.status(memory), Status::NotStarted | Status::InProgress)
+    fn is_open(self, saved: &SavedProgress) -> bool {
+        matches!(self.status(saved), Status::NotStarted | Status::InProgress)
     }
 
     fn link(self) -> Onward {
@@ -78,40 +78,38 @@ pub(crate) fn stops(path: Option<&LearningPath>) -> Vec<Stop> {
 
 /// Returns the stop with which to continue `path`: the most recently used lesson that is in progress, or else the first
 /// new stop. A challenge that the learner has moved past waits until the lessons are done.
-pub(crate) fn next(memory: &Memory, path: Option<&LearningPath>) -> Option<Stop> {
+pub(crate) fn next(saved: &SavedProgress, path: Option<&LearningPath>) -> Option<Stop> {
     let stops = stops(path);
     let used_ms = |stop: &Stop| match stop {
-        Stop::Lesson(lesson) => memory.places.get(lesson.name).map_or(0.0, |place| place.at_ms),
+        Stop::Lesson(lesson) => saved.places.get(lesson.name).map_or(0.0, |place| place.at_ms),
         Stop::Challenge(_) => 0.0,
     };
-    let started = stops.iter().filter(|stop| stop.status(memory) == Status::InProgress);
-    let reached = stops.iter().rposition(|stop| stop.status(memory) != Status::NotStarted).unwrap_or(0);
-    let new = || stops.iter().enumerate().filter(|(_, stop)| stop.status(memory) == Status::NotStarted);
+    let started = stops.iter().filter(|stop| stop.status(saved) == Status::InProgress);
+    let reached = stops.iter().rposition(|stop| stop.status(saved) != Status::NotStarted).unwrap_or(0);
+    let new = || stops.iter().enumerate().filter(|(_, stop)| stop.status(saved) == Status::NotStarted);
     let first_new = || new().find(|(index, stop)| stop.is_lesson() || *index >= reached).or_else(|| new().next());
     started.min_by(|a, b| used_ms(b).total_cmp(&used_ms(a))).or_else(|| Some(first_new()?.1)).copied()
 }
 
 /// Returns the most recently used lesson that is in progress but not on `path`, which [`next`] does not offer.
-pub(crate) fn unfinished_outside(memory: &Memory, path: &LearningPath) -> Option<&'static Entry> {
-    let used_ms = |lesson: &Entry| memory.places.get(lesson.name).map_or(0.0, |place| place.at_ms);
+pub(crate) fn unfinished_outside(saved: &SavedProgress, path: &LearningPath) -> Option<&'static Entry> {
+    let used_ms = |lesson: &Entry| saved.places.get(lesson.name).map_or(0.0, |place| place.at_ms);
     let outside = course_entries().iter().filter(|lesson| !path.lessons.contains(&lesson.name));
-    outside
-        .filter(|lesson| memory.status(lesson) == Status::InProgress)
-        .max_by(|a, b| used_ms(a).total_cmp(&used_ms(b)))
+    outside.filter(|lesson| saved.status(lesson) == Status::InProgress).max_by(|a, b| used_ms(a).total_cmp(&used_ms(b)))
 }
 
 /// Returns what follows the lesson `name`.
-pub(crate) fn after_lesson(memory: &Memory, name: &str) -> Onward {
+pub(crate) fn after_lesson(saved: &SavedProgress, name: &str) -> Onward {
     let is_it = |stop: Stop| matches!(stop, Stop::Lesson(lesson) if lesson.name == name);
-    let path = memory.learning_path();
+    let path = saved.learning_path();
     let link = match path {
         Some(path) if path.lessons.contains(&name) => {
-            Some(after(memory, Some(path), is_it).map_or(finish(path), Stop::link))
+            Some(after(saved, Some(path), is_it).map_or(finish(path), Stop::link))
         }
         // Any other lesson leads back to the path while that has lessons left, and then on through the course.
-        _ => next(memory, path)
+        _ => next(saved, path)
             .filter(|stop| path.is_some() && stop.is_lesson())
-            .or_else(|| after(memory, None, is_it))
+            .or_else(|| after(saved, None, is_it))
             .map(Stop::link),
     };
     link.unwrap_or_else(|| Onward {
@@ -122,16 +120,16 @@ pub(crate) fn after_lesson(memory: &Memory, name: &str) -> Onward {
 }
 
 /// Returns what follows the challenge `name`, if it is on the learner's path.
-pub(crate) fn after_challenge(memory: &Memory, name: &str) -> Option<Onward> {
-    let path = memory.learning_path().filter(|path| path.challenges().any(|it| it.name == name))?;
+pub(crate) fn after_challenge(saved: &SavedProgress, name: &str) -> Option<Onward> {
+    let path = saved.learning_path().filter(|path| path.challenges().any(|it| it.name == name))?;
     let is_it = |stop: Stop| matches!(stop, Stop::Challenge(it) if it.name == name);
-    Some(after(memory, Some(path), is_it).map_or(finish(path), Stop::link))
+    Some(after(saved, Some(path), is_it).map_or(finish(path), Stop::link))
 }
 
 /// Returns the glossary's terms that were introduced two or more lessons before the lesson `name`, in the order of the
 /// learner's path, the core path or else the whole course.
-pub(crate) fn familiar_terms(memory: &Memory, name: &str) -> Vec<&'static str> {
-    let mut paths = memory.learning_path().into_iter().chain(course::path(CORE));
+pub(crate) fn familiar_terms(saved: &SavedProgress, name: &str) -> Vec<&'static str> {
+    let mut paths = saved.learning_path().into_iter().chain(course::path(CORE));
     let lessons = match paths.find(|path| path.lessons.contains(&name)) {
         Some(path) => path.entries(),
         None => course_entries().iter().collect(),
@@ -142,11 +140,11 @@ pub(crate) fn familiar_terms(memory: &Memory, name: &str) -> Vec<&'static str> {
 }
 
 /// Returns the first unfinished stop after the one that `is_it` accepts, or else the first unfinished lesson before it.
-fn after(memory: &Memory, path: Option<&LearningPath>, is_it: impl Fn(Stop) -> bool) -> Option<Stop> {
+fn after(saved: &SavedProgress, path: Option<&LearningPath>, is_it: impl Fn(Stop) -> bool) -> Option<Stop> {
     let stops = stops(path);
     let (earlier, later) = stops.split_at(stops.iter().position(|stop| is_it(*stop)).unwrap_or(0));
     let mut candidates = later.iter().chain(earlier.iter().filter(|stop| stop.is_lesson())).copied();
-    candidates.find(|stop| !is_it(*stop) && stop.is_open(memory))
+    candidates.find(|stop| !is_it(*stop) && stop.is_open(saved))
 }
 
 fn finish(path: &LearningPath) -> Onward {
@@ -164,33 +162,33 @@ mod tests {
 
     use super::*;
 
-    fn read(fields: &str) -> Memory {
-        Memory::from_file(&format!(r#"{{"kafka_lab_progress": 1, {fields}}}"#)).expect("a progress file").0
+    fn read(fields: &str) -> SavedProgress {
+        SavedProgress::from_file(&format!(r#"{{"kafka_lab_progress": 1, {fields}}}"#)).expect("a progress file").0
     }
 
-    fn pass(memory: &mut Memory, lesson: &str) {
-        memory.lessons.entry(lesson.into()).or_default().passed = true;
+    fn pass(saved: &mut SavedProgress, lesson: &str) {
+        saved.lessons.entry(lesson.into()).or_default().passed = true;
     }
 
-    fn continues(memory: &Memory) -> String {
-        next(memory, memory.learning_path()).map(Stop::address).unwrap_or_default()
+    fn continues(saved: &SavedProgress) -> String {
+        next(saved, saved.learning_path()).map(Stop::address).unwrap_or_default()
     }
 
     #[test]
     fn next_leads_through_every_lesson_and_challenge_of_the_chosen_path() {
         for path in paths() {
-            let (mut memory, stops) = (read(&format!(r#""path": "{}""#, path.name)), stops(Some(path)));
+            let (mut saved, stops) = (read(&format!(r#""path": "{}""#, path.name)), stops(Some(path)));
             assert_eq!(stops.len(), path.lessons.len() + path.challenges().count());
             for (index, stop) in stops.iter().enumerate() {
-                assert_eq!(continues(&memory), stop.address());
+                assert_eq!(continues(&saved), stop.address());
                 let Onward { address, .. } = match stop {
                     Stop::Lesson(lesson) => {
-                        pass(&mut memory, lesson.name);
-                        after_lesson(&memory, lesson.name)
+                        pass(&mut saved, lesson.name);
+                        after_lesson(&saved, lesson.name)
                     }
                     Stop::Challenge(it) => {
-                        memory.challenges.insert(it.name.into());
-                        after_challenge(&memory, it.name).expect("it is on the path")
+                        saved.challenges.insert(it.name.into());
+                        after_challenge(&saved, it.name).expect("it is on the path")
                     }
                 };
                 assert_eq!(address, stops.get(index + 1).map_or(finish(path).address, |stop| stop.address()));
@@ -200,35 +198,35 @@ mod tests {
 
     #[test]
     fn a_skipped_challenge_waits_for_the_end_and_optional_lessons_come_after_the_path() {
-        let (mut memory, core) = (read(r#""path": "core""#), course::path(CORE).expect("the path exists"));
+        let (mut saved, core) = (read(r#""path": "core""#), course::path(CORE).expect("the path exists"));
         let skipped = core.lessons.iter().position(|name| *name == "lost-answer").expect("a core lesson");
-        core.lessons[..skipped].iter().for_each(|name| pass(&mut memory, name));
-        assert_eq!(continues(&memory), "#challenge=first-producer");
-        pass(&mut memory, "lost-answer");
-        pass(&mut memory, "groups-share-partitions");
-        assert_eq!(continues(&memory), "#lesson=leave-or-crash");
-        assert_eq!(after_lesson(&memory, "tls-and-sasl").address, "#lesson=leave-or-crash");
-        core.lessons.iter().for_each(|name| pass(&mut memory, name));
-        assert_eq!(continues(&memory), "#challenge=first-producer");
-        assert_eq!(after_lesson(&memory, "tls-and-sasl").address, "#lesson=acls");
+        core.lessons[..skipped].iter().for_each(|name| pass(&mut saved, name));
+        assert_eq!(continues(&saved), "#challenge=first-producer");
+        pass(&mut saved, "lost-answer");
+        pass(&mut saved, "groups-share-partitions");
+        assert_eq!(continues(&saved), "#lesson=leave-or-crash");
+        assert_eq!(after_lesson(&saved, "tls-and-sasl").address, "#lesson=leave-or-crash");
+        core.lessons.iter().for_each(|name| pass(&mut saved, name));
+        assert_eq!(continues(&saved), "#challenge=first-producer");
+        assert_eq!(after_lesson(&saved, "tls-and-sasl").address, "#lesson=acls");
     }
 
     #[test]
     fn a_lesson_outside_the_path_can_be_resumed_and_leads_back_to_the_path() {
         let core = course::path(CORE).expect("the path exists");
-        let mut memory = read(r#""path": "core", "lessons": {"isr": {"step": 2}}"#);
+        let mut saved = read(r#""path": "core", "lessons": {"isr": {"step": 2}}"#);
         for name in ["what-is-kafka", "first-record", "keys", "followers-pull"] {
-            pass(&mut memory, name);
+            pass(&mut saved, name);
         }
-        assert_eq!(unfinished_outside(&memory, core).map(|lesson| lesson.name), Some("isr"));
-        pass(&mut memory, "isr");
-        assert_eq!(unfinished_outside(&memory, core), None);
-        assert_eq!(after_lesson(&memory, "isr").address, "#lesson=bootstrap-servers");
+        assert_eq!(unfinished_outside(&saved, core).map(|lesson| lesson.name), Some("isr"));
+        pass(&mut saved, "isr");
+        assert_eq!(unfinished_outside(&saved, core), None);
+        assert_eq!(after_lesson(&saved, "isr").address, "#lesson=bootstrap-servers");
     }
 
     #[test]
     fn the_next_lesson_is_the_latest_unfinished_one_or_the_first_new_one() {
-        assert_eq!(continues(&Memory::default()), format!("#lesson={}", course_entries()[0].name));
+        assert_eq!(continues(&SavedProgress::default()), format!("#lesson={}", course_entries()[0].name));
         assert_eq!(continues(&read(r#""lessons": {"incident-order": {"passed": true}}"#)), "#lesson=followers-pull");
         let unfinished = read(
             r#""lessons": {"keys": {"step": 1}, "isr": {"step": 2}, "acks": {"step": 1}},

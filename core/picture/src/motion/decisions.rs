@@ -6,7 +6,7 @@ use lab_common::{
 };
 use lab_runtime::{machine::Time, trace::Event};
 
-use super::Film;
+use super::LiveScheduler;
 use crate::{
     activity::{Channel, Content, Mark, NOBODY, Shift, Transfer},
     frame::{Flight, HOP_MS, LONG_HOP_MS, SLIDE_MS},
@@ -27,7 +27,7 @@ pub(super) struct Decisions {
     catching_up: SortedSet<(NodeId, TopicPartition)>,
 }
 
-impl Film {
+impl LiveScheduler {
     pub(super) fn send_decision(&mut self, transfer: Transfer) {
         let ends = (transfer.sender, transfer.receiver);
         let screen = self.screen();

@@ -15,7 +15,7 @@ use lab_runtime::{
     view::{ClusterView, InTransaction, RecordView, ReplicaView},
 };
 
-use super::Film;
+use super::LiveScheduler;
 use crate::frame::HOP_MS;
 
 /// The time in which the events of all nodes reach the page, so that they can be put in order.
@@ -58,27 +58,27 @@ impl Delay {
         self.waiting.order_by_key(|event| (event.at, matches!(event.kind, EventKind::Sent(_))));
     }
 
-    /// Plays `film` up to the real cluster's time `now`, and returns the screen time.
-    pub fn advance(&mut self, film: &mut Film, now: Time) -> f64 {
+    /// Plays `scheduler` up to the real cluster's time `now`, and returns the screen time.
+    pub fn advance(&mut self, scheduler: &mut LiveScheduler, now: Time) -> f64 {
         self.screen = self.screen.max(now.as_ms().saturating_sub(USUAL_DELAY_MS) as f64);
         // Nothing travels before the first report, because there is no view to draw it on.
-        film.now = film.now.max(self.reports.front().map_or(Time::ZERO, |report| report.at));
+        scheduler.now = scheduler.now.max(self.reports.front().map_or(Time::ZERO, |report| report.at));
 
         // An action may also come from the command line or another tab.
         if let Some(acted_at) = self.acted_at.take() {
-            film.catch_up(acted_at);
+            scheduler.catch_up(acted_at);
         }
 
         // Any event may hold the clock, so each is observed only when it is due.
         let mut due = 0;
-        while let Some(event) = self.waiting.get(due).filter(|event| event.at <= film.clock().time(self.screen)) {
-            film.observe(event);
+        while let Some(event) = self.waiting.get(due).filter(|event| event.at <= scheduler.clock().time(self.screen)) {
+            scheduler.observe(event);
             due += 1;
         }
         self.observed.extend(self.waiting.drain(..due).filter(|event| !matches!(event.kind, EventKind::Sent(_))));
-        let time = film.clock().time(self.screen);
-        film.now = film.now.max(time);
-        film.schedule.clock.forget_past();
+        let time = scheduler.clock().time(self.screen);
+        scheduler.now = scheduler.now.max(time);
+        scheduler.schedule.clock.forget_past();
 
         while self.reports.get(1).is_some_and(|next| next.at <= time) {
             self.reports.pop_front();
@@ -87,7 +87,7 @@ impl Delay {
             self.assigned_at = report.at;
             // A node's part of a report is older than the report.
             self.observed.retain(|event| report.at.ms_since(event.at) < USUAL_DELAY_MS);
-            film.activity.observe_assignments(report).into_iter().for_each(|shift| film.slide(shift, HOP_MS));
+            scheduler.activity.observe_assignments(report).into_iter().for_each(|shift| scheduler.slide(shift, HOP_MS));
         }
         self.screen
     }

@@ -12,7 +12,7 @@ use lab_runtime::{
     trace::{Event, EventKind},
 };
 
-use super::{Film, Source};
+use super::{LiveScheduler, Source};
 use crate::{
     activity::{Channel, Content, Shift, Transfer, is_drawn},
     frame::{HOP_MS, LONG_HOP_MS},
@@ -108,7 +108,7 @@ impl Followed {
     }
 }
 
-impl Film {
+impl LiveScheduler {
     /// Follows the first record after `time` slowly enough for each hop to be explained.
     pub fn introduce_after(&mut self, time: Time) {
         self.following.introduces_after = Some(time);

@@ -11,7 +11,7 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::{Film, Source, buffer::Buffer};
+use super::{LiveScheduler, Source, buffer::Buffer};
 use crate::{
     activity::{Channel, Content, Shift, Transfer, evict, is_drawn},
     rows::Tone,
@@ -240,7 +240,7 @@ impl Journeys {
     }
 }
 
-impl Film {
+impl LiveScheduler {
     /// Adds an action of the user's, before its events. If it produces a record, the film follows that from now on.
     pub fn note(&mut self, at: Time, action: &Action) {
         if self.source == Source::Real {

@@ -1,4 +1,4 @@
-//! The scheduler for a cluster whose future is unknown, because the user may act at any instant. A [`Film`] adds to its
+//! The scheduler for a cluster whose future is unknown, because the user may act at any instant. A [`LiveScheduler`] adds to its
 //! schedule as events arrive, and never looks ahead.
 //!
 //! Three kinds of transfer travel, and each holds the clock until it has arrived: elections and rebalances
@@ -11,14 +11,14 @@
 mod buffer;
 mod decisions;
 mod delay;
-mod film;
 mod following;
 mod journey;
 mod reading;
+mod scheduler;
 mod waits;
 
 pub use self::{
     delay::{Delay, MAX_DELAY_MS},
-    film::{Film, Source},
     journey::{Journey, Stage},
+    scheduler::{LiveScheduler, Source},
 };

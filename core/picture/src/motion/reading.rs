@@ -13,7 +13,7 @@ use lab_runtime::{
     trace::{Event, EventKind},
 };
 
-use super::Film;
+use super::LiveScheduler;
 use crate::activity::evict;
 
 /// The screen time of one word, at 240 words a minute.
@@ -41,7 +41,7 @@ impl Reading {
     }
 }
 
-impl Film {
+impl LiveScheduler {
     /// Whether an event since the latest [`Self::observe_narrative`] may have added a step.
     pub fn may_have_new_step(&self) -> bool {
         self.reading.may_have_news

@@ -10,7 +10,7 @@ use lab_runtime::{
     view::{ClusterView, DeadlineKind},
 };
 
-use super::{Film, Source};
+use super::{LiveScheduler, Source};
 use crate::frame::Timer;
 
 /// The cluster's time that passes at the usual speed after a fault or a decisive event, so that its callout can be read.
@@ -68,7 +68,7 @@ impl Waits {
     }
 }
 
-impl Film {
+impl LiveScheduler {
     pub(super) fn observe_waits(&mut self, event: &Event) {
         let node = event.node;
         let pending = &mut self.waits.pending;

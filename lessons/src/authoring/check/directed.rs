@@ -15,7 +15,7 @@ use crate::{
     questions::quiz,
     step,
     step::{
-        Captions, Direction, Play, Take,
+        Captions, Play, StepRun, StepSpec,
         picture::{Body, Picture, Row, Tone},
     },
 };
@@ -32,27 +32,27 @@ impl Check<'_> {
     /// step is tried with every combination of its knobs.
     pub(super) fn directed_steps(&mut self, is_thorough: bool) {
         let lesson = self.lesson;
-        let mut takes = Vec::new();
+        let mut runs = Vec::new();
         for (index, step) in lesson.steps.iter().enumerate() {
-            let Some(direction) = step::of(step) else { return };
+            let Some(spec) = step::of(step) else { return };
             let key = format!("step.{}", step.name);
-            if let Err(why) = step::takes_up_to(lesson, index, &mut takes) {
+            if let Err(why) = step::runs_up_to(lesson, index, &mut runs) {
                 return self.report(&key, "", why, "fix the step's lines");
             }
-            let Some(take) = takes.last() else {
+            let Some(run) = runs.last() else {
                 return self.report(&key, "", "a lesson cannot begin with a free step", "move it down");
             };
-            if let Some(play) = &direction.play {
-                self.tries(index, direction, play, is_thorough);
-            } else if take.step == index {
-                self.take(take, direction, "");
-            } else if let Some(before) = Take::before_question(lesson, index, &takes) {
+            if let Some(play) = &spec.play {
+                self.tries(index, spec, play, is_thorough);
+            } else if run.step == index {
+                self.take(run, spec, "");
+            } else if let Some(before) = StepRun::before_question(lesson, index, &runs) {
                 self.show_me(&before, index);
             } else if let StepKind::Predict(name) = &step.kind
                 && let Some(template) = lesson.quiz(name)
             {
-                let ending = &take.ending;
-                let facts = &take.outcome.variables;
+                let ending = &run.ending;
+                let facts = &run.outcome.variables;
                 if let Err(why) =
                     quiz::ask(lesson, template, facts, &ending.progress.evidence, &ending.world, lesson.seed)
                 {
@@ -61,20 +61,20 @@ impl Check<'_> {
             }
         }
         self.report_unknown_pins();
-        if takes.last().is_some_and(|take| !take.ending.progress.passed) {
+        if runs.last().is_some_and(|run| !run.ending.progress.passed) {
             self.report("goal", "", "the steps do not meet every goal", "make the goals match the steps");
         }
     }
 
     /// Checks the picture of a closing question. Borrowed rows are not the author's choice, so only the course fails.
-    fn show_me(&mut self, before: &Take, step: usize) {
+    fn show_me(&mut self, before: &StepRun, step: usize) {
         let is_own = step::of(&self.lesson.steps[step]).is_some_and(|it| !it.is_borrowed);
-        let take = before.then_question(self.lesson, step, self.lesson.seed);
-        if let Some(take) = take.as_ref().ok().filter(|_| is_own) {
-            self.pins.observe(self.lesson, take);
+        let run = before.then_question(self.lesson, step, self.lesson.seed);
+        if let Some(run) = run.as_ref().ok().filter(|_| is_own) {
+            self.pins.observe(self.lesson, run);
         }
-        let problems = match take {
-            Ok(take) if is_own || self.rules == Rules::Course => take.plan.problems,
+        let problems = match run {
+            Ok(run) if is_own || self.rules == Rules::Course => run.plan.problems,
             Ok(_) => Vec::new(),
             Err(why) => vec![why],
         };
@@ -83,22 +83,22 @@ impl Check<'_> {
         }
     }
 
-    fn tries(&mut self, step: usize, direction: &Direction, play: &Play, is_thorough: bool) {
+    fn tries(&mut self, step: usize, spec: &StepSpec, play: &Play, is_thorough: bool) {
         let key = Captions::of(self.lesson, step).key;
-        let start = direction.starting_knobs();
+        let start = spec.starting_knobs();
         let solution: Vec<Value> = play.knobs.iter().map(|knob| knob.solution.clone()).collect();
         let mut tries = vec![start.clone(), solution.clone()];
         tries.extend(if is_thorough { combinations(play) } else { Vec::new() });
         for values in tries {
             let when = format!("with {}", Value::List(values.clone()));
-            match Take::of_try(self.lesson, step, &values) {
+            match StepRun::of_try(self.lesson, step, &values) {
                 Err(why) => self.report(&key, &when, why, "make the lines work for every value of the knobs"),
-                Ok(take) => {
-                    self.take(&take, direction, &when);
-                    if values == start && take.outcome.is_target_met {
+                Ok(run) => {
+                    self.take(&run, spec, &when);
+                    if values == start && run.outcome.is_target_met {
                         self.report(&key, &when, "the target is met without a change", "change `start` or `target`");
                     }
-                    if values == solution && !take.outcome.is_target_met {
+                    if values == solution && !run.outcome.is_target_met {
                         self.report(&key, &when, "the solution misses the target", "change `solution` or `target`");
                     }
                 }
@@ -106,18 +106,18 @@ impl Check<'_> {
         }
     }
 
-    fn take(&mut self, take: &Take, direction: &Direction, when: &str) {
+    fn take(&mut self, run: &StepRun, spec: &StepSpec, when: &str) {
         let lesson = self.lesson;
-        let captions = Captions::of(lesson, take.step);
-        let before = take.plan.draw(lesson, &take.premise.progress, false);
-        let after = take.plan.draw(lesson, &take.ending.progress, true);
-        self.pins.observe(lesson, take);
-        let mut problems = take.plan.problems.clone();
-        if take.plan.control(lesson).is_some_and(|id| after.rows.iter().all(|row| row.id != id)) {
+        let captions = Captions::of(lesson, run.step);
+        let before = run.plan.draw(lesson, &run.premise.progress, false);
+        let after = run.plan.draw(lesson, &run.ending.progress, true);
+        self.pins.observe(lesson, run);
+        let mut problems = run.plan.problems.clone();
+        if run.plan.control(lesson).is_some_and(|id| after.rows.iter().all(|row| row.id != id)) {
             problems.push("`control` names a row that is not drawn".into());
         }
-        for knob in direction.play.iter().flat_map(|play| &play.knobs) {
-            problems.extend(knobs::place_problem(knob, &take.plan.opening.variables, &before));
+        for knob in spec.play.iter().flat_map(|play| &play.knobs) {
+            problems.extend(knobs::place_problem(knob, &run.plan.opening.variables, &before));
         }
         let notes: Vec<_> = after.rows.iter().flat_map(|row| &row.notes).filter(|note| note.is_due).collect();
         problems.extend(after.rows.iter().flat_map(stray_callouts));
@@ -125,24 +125,24 @@ impl Check<'_> {
         if is_editorial && notes.len() > MAX_NOTES {
             problems.push(format!("the picture has more than {MAX_NOTES} callouts"));
         }
-        if is_editorial && direction.is_prediction() && notes.iter().all(|note| note.tone == Tone::Plain) {
+        if is_editorial && spec.is_prediction() && notes.iter().all(|note| note.tone == Tone::Plain) {
             problems.push("no callout states the result of the prediction".into());
         }
-        if direction.is_prediction() && take.outcome.holding.len() != 1 {
-            problems.push(format!("exactly one option must hold, but these do: {:?}", take.outcome.holding));
+        if spec.is_prediction() && run.outcome.holding.len() != 1 {
+            problems.push(format!("exactly one option must hold, but these do: {:?}", run.outcome.holding));
         }
-        if let (Some(right), [holding]) = (&direction.right, &take.outcome.holding[..])
+        if let (Some(right), [holding]) = (&spec.right, &run.outcome.holding[..])
             && right != holding
         {
             problems.push(format!("the right option is {right:?}, but the run makes {holding:?} hold"));
         }
-        let mut options = captions.options(direction, &take.plan.opening.variables);
+        let mut options = captions.options(spec, &run.plan.opening.variables);
         options.dedup_by(|(_, a), (_, b)| a == b);
-        if direction.is_prediction() && options.len() < direction.options.len() {
+        if spec.is_prediction() && options.len() < spec.options.len() {
             problems.push("two options have the same text".into());
         }
-        let premise = &take.plan.opening.variables;
-        let ending = &take.outcome.variables;
+        let premise = &run.plan.opening.variables;
+        let ending = &run.outcome.variables;
         let button = markdown::plain(&premise.fill(captions.line("button").unwrap_or_default()));
         if is_editorial && button.chars().count() > MAX_BUTTON_LETTERS {
             problems.push(format!("the button {button:?} has more than {MAX_BUTTON_LETTERS} characters"));
@@ -151,7 +151,7 @@ impl Check<'_> {
         let opening_texts =
             lesson.words.paragraphs(&captions.key).iter().map(String::as_str).chain(lines.into_iter().flatten());
         let pictures = [&before, &after];
-        for text in opening_texts.chain(direction.options.iter().map(|(name, _)| captions.first("option", name))) {
+        for text in opening_texts.chain(spec.options.iter().map(|(name, _)| captions.first("option", name))) {
             self.text(&captions.key, when, text, premise, pictures);
         }
         for text in lesson.words.paragraphs(&captions.after_key()) {
@@ -160,8 +160,8 @@ impl Check<'_> {
                 problems.extend(missing_values(text, ending, &after));
             }
         }
-        let replies = direction.options.iter().filter_map(|(name, _)| captions.named("option", name, premise)?.pop());
-        for text in replies.chain(take.outcome.holding.first().map(|name| captions.first("reply", name))) {
+        let replies = spec.options.iter().filter_map(|(name, _)| captions.named("option", name, premise)?.pop());
+        for text in replies.chain(run.outcome.holding.first().map(|name| captions.first("reply", name))) {
             self.text(&captions.key, when, text, ending, pictures);
             if is_editorial {
                 problems.extend(missing_values(text, ending, &after));

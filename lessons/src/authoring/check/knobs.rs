@@ -6,7 +6,7 @@ use crate::{
     format::{diagnostic::Diagnostic, fill::Variables, model::Lesson},
     step,
     step::{
-        Captions, Domain, Knob, Take,
+        Captions, Domain, Knob, StepRun,
         picture::{Body, Picture},
     },
 };
@@ -36,13 +36,13 @@ pub(super) fn place_problem(knob: &Knob, premise: &Variables, picture: &Picture)
 pub(crate) fn trivial_free_steps(lesson: &Lesson) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (index, step) in lesson.steps.iter().enumerate() {
-        let Some(play) = step::of(step).and_then(|direction| direction.play.as_ref()) else { continue };
+        let Some(play) = step::of(step).and_then(|spec| spec.play.as_ref()) else { continue };
         let mut tries: Vec<Vec<Value>> =
             vec![play.knobs.iter().map(last_value).collect(), play.knobs.iter().map(opposite_end).collect()];
         tries.dedup();
 
         for values in tries {
-            if Take::of_try(lesson, index, &values).is_ok_and(|take| take.outcome.is_target_met) {
+            if StepRun::of_try(lesson, index, &values).is_ok_and(|run| run.outcome.is_target_met) {
                 let problem = format!("the target is met with every knob at its far end: {}", Value::List(values));
                 let cure = "measure what the remedy costs, and limit that in `target`";
                 found.push(lesson.diagnostic(&Captions::of(lesson, index).key, problem, cure));

@@ -3,7 +3,7 @@
 use lab_common::sorted::SortedSet;
 
 use super::Check;
-use crate::{format::model::Lesson, step, step::Take};
+use crate::{format::model::Lesson, step, step::StepRun};
 
 /// The pins seen in all runs of a lesson. A pin may be empty in some runs, as before its consumer has started.
 #[derive(Default)]
@@ -15,13 +15,13 @@ pub(super) struct Pins {
 }
 
 impl Pins {
-    pub(super) fn observe(&mut self, lesson: &Lesson, take: &Take) {
-        let step = &lesson.steps[take.step];
-        for pin in step::of(step).into_iter().flat_map(|direction| &direction.pins) {
-            self.declared.insert((format!("step.{}.pin.{pin}", step.name), take.plan.opening.variables.fill(pin)));
+    pub(super) fn observe(&mut self, lesson: &Lesson, run: &StepRun) {
+        let step = &lesson.steps[run.step];
+        for pin in step::of(step).into_iter().flat_map(|spec| &spec.pins) {
+            self.declared.insert((format!("step.{}.pin.{pin}", step.name), run.plan.opening.variables.fill(pin)));
         }
 
-        for view in [take.premise.progress.evidence.view(), take.ending.progress.evidence.view()] {
+        for view in [run.premise.progress.evidence.view(), run.ending.progress.evidence.view()] {
             self.groups.extend(view.groups().into_iter().map(|group| group.id));
             self.groups.extend(view.consumers().filter_map(|consumer| consumer.group_id.clone()));
             self.consumers.extend(view.consumers().map(|consumer| consumer.name.clone()));

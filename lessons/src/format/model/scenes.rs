@@ -57,7 +57,7 @@ impl Reader<'_> {
             scene = step.scene.as_ref().and_then(|name| self.scene(name)).unwrap_or(scene);
             let code = self.snippet(step, &lesson.code);
             if lesson.is_directed() {
-                let direction = Some(Box::new(self.direction(lesson, step, &rows, names)));
+                let spec = Some(Box::new(self.spec(lesson, step, &rows, names)));
                 let is_run = step.engine_kind() == "observe" || step.has_alert();
                 let lines = step.prepare.iter().chain(&step.lines).filter(|_| is_run).map(|it| it.get_ref().clone());
                 let until = step.done.as_ref().filter(|_| is_run).map(|done| done.get_ref().clone());
@@ -71,7 +71,7 @@ impl Reader<'_> {
                     code,
                     diagram: None,
                     until,
-                    direction,
+                    spec,
                 });
             }
             if !step.subject.is_empty() || !step.options.is_empty() || !step.callouts.is_empty() {
@@ -180,7 +180,7 @@ impl Reader<'_> {
         let texts = |texts: &[Text]| texts.iter().map(|text| text.get_ref().clone()).collect();
         let until = step.done.as_ref().map(|done| done.get_ref().clone());
         let (highlight, lines) = (texts(&step.highlight), texts(&step.lines));
-        SceneStep { scene, until, highlight, lines, speed, code: None, diagram: None, direction: None }
+        SceneStep { scene, until, highlight, lines, speed, code: None, diagram: None, spec: None }
     }
 
     /// Reports problems in a lesson step's English text (`en.md`). List items must start with a known label, such as

@@ -32,7 +32,7 @@ pub(in crate::step) fn series(row: &RowKind) -> Vec<&Expr> {
 
 impl Context<'_> {
     pub(super) fn declared(&self, index: usize) -> (Party, Body) {
-        let row = &self.direction.rows[index];
+        let row = &self.spec.rows[index];
         let key = format!("row.{}", row.name);
         let words = &self.lesson.words;
         let mut party = Party {
@@ -41,7 +41,7 @@ impl Context<'_> {
             state: self.variables.fill_known_sentences(words.label(&key, "state").unwrap_or_default()),
             tone: Tone::Plain,
         };
-        let first_series = self.direction.rows[..index].iter().map(|row| series(&row.kind).len()).sum::<usize>();
+        let first_series = self.spec.rows[..index].iter().map(|row| series(&row.kind).len()).sum::<usize>();
         let length_ms = self.plan.ends_at.ms_since(self.plan.opening.view.at);
         let body = match &row.kind {
             RowKind::Messages { left, right, hops } => {

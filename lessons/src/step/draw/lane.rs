@@ -36,7 +36,7 @@ impl<'a> Context<'a> {
             // What it held in memory is gone.
             deeds.retain(|deed| deed.kind != DeedKind::Held);
         }
-        if !self.has_started && self.direction.is_prediction() && deeds.iter().all(|deed| deed.offset < axis.subject) {
+        if !self.has_started && self.spec.is_prediction() && deeds.iter().all(|deed| deed.offset < axis.subject) {
             let unknown = |offset| Deed { offset, key: None, kind: DeedKind::Unknown, text: "?".into() };
             deeds.extend((axis.subject..axis.end).map(unknown));
         }

@@ -44,7 +44,7 @@ impl Context<'_> {
             start_offset: now.map_or(0, |log| log.log_start_offset),
             end_offset: now.map_or(0, |log| log.log_end_offset),
             tiles: (axis.first..axis.end).filter_map(tile).collect(),
-            pins: self.direction.pins.iter().enumerate().filter_map(|(id, pin)| self.pin(id, pin, partition)).collect(),
+            pins: self.spec.pins.iter().enumerate().filter_map(|(id, pin)| self.pin(id, pin, partition)).collect(),
             stamps: now.map(|log| self.stamps(log, broker, axis)).unwrap_or_default(),
             has_flags: leader.map_or(!is_replica_at(index.checked_sub(1)), |leader| broker == Some(leader)),
             has_offsets: self.plan.has_offsets && !is_replica_at(Some(index + 1)) && !shares_columns,
@@ -88,7 +88,7 @@ impl Context<'_> {
         let is_stop = |fact: &&Fact| fact.name == "BrokerStop" && fact.field("node") == Value::from(broker);
         let is_down = self.view.node(broker).is_some_and(|node| node.process == ProcessState::Down);
         let mut facts = self.progress.evidence.facts().iter();
-        self.direction.stamp.as_deref() == Some("disk")
+        self.spec.stamp.as_deref() == Some("disk")
             && (is_down || self.is_starting(broker))
             && facts.rfind(is_stop).is_some_and(|stop| self.plan.cast.power_losses.contains(&(broker, stop.at)))
     }
@@ -182,7 +182,7 @@ impl Context<'_> {
     }
 
     fn stamps(&self, log: &ReplicaView, broker: Option<NodeId>, axis: Axis) -> Vec<Stamp> {
-        let Some(kind) = self.direction.stamp.as_deref() else { return Vec::new() };
+        let Some(kind) = self.spec.stamp.as_deref() else { return Vec::new() };
         let mut stamps: Vec<Stamp> = match kind {
             "batch" => {
                 let appends = self.progress.evidence.facts().iter().filter(|it| it.name == "Appended");

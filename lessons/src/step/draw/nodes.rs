@@ -40,7 +40,7 @@ impl Context<'_> {
         }
 
         // A marked line, or the broker that a consumer reads from, could answer the prediction.
-        if self.direction.is_prediction() && !self.has_started {
+        if self.spec.is_prediction() && !self.has_started {
             drawn.wires.retain(|wire| wire.channel != Channel::Read);
             for line in drawn.nodes.iter_mut().flat_map(|node| &mut node.lines) {
                 line.tone = Tone::Plain;
@@ -72,7 +72,7 @@ impl Context<'_> {
 
     /// Returns the brokers that the step's cluster began with, which are those that a simulated client lists.
     fn bootstrap_servers(&self) -> Vec<(NodeId, String)> {
-        let setting = self.direction.play.as_ref().and_then(|play| play.setting.as_ref());
+        let setting = self.spec.play.as_ref().and_then(|play| play.setting.as_ref());
         let text = match setting {
             Some(setting) => format!("{},{}", self.lesson.scenario, self.variables.fill(setting)),
             None => self.lesson.scenario.clone(),
@@ -111,7 +111,7 @@ impl Context<'_> {
             if node.is_some_and(|it| it.controller.is_some() && it.broker.is_none()) { "controller" } else { "broker" };
         let mut lines = node.map(|node| marks::files(self.view, node)).unwrap_or_default();
         // A marked line would answer the prediction.
-        if self.direction.is_prediction() && !self.has_started {
+        if self.spec.is_prediction() && !self.has_started {
             lines.iter_mut().for_each(|line| line.tone = Tone::Plain);
         }
         (self.party(&format!("{kind}:{id}")), Body::Lines(lines))

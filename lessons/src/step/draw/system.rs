@@ -40,10 +40,9 @@ impl Context<'_> {
 
     /// Adds the step's pins, and its `stamp` in place of the word on each record's delivery.
     fn mark_station(&self, station: &mut Station, partition: &TopicPartition) {
-        station.pins =
-            self.direction.pins.iter().enumerate().filter_map(|(id, pin)| self.pin(id, pin, partition)).collect();
+        station.pins = self.spec.pins.iter().enumerate().filter_map(|(id, pin)| self.pin(id, pin, partition)).collect();
 
-        let (Contents::Records(records, _), Some(kind)) = (&mut station.contents, &self.direction.stamp) else {
+        let (Contents::Records(records, _), Some(kind)) = (&mut station.contents, &self.spec.stamp) else {
             return;
         };
         for stamp in leader_log(self.view, partition).into_iter().flat_map(|log| marks::stamps(log, kind)) {

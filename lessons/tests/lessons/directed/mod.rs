@@ -13,7 +13,7 @@ use lab_lessons::{
     course::CORE,
     lesson, step,
     step::{
-        Captions, Take,
+        Captions, StepRun,
         picture::{Body, DeedKind, Picture},
     },
 };
@@ -41,25 +41,25 @@ fn mistakes(files: &LessonFiles) -> String {
 fn a_picture_shows_what_each_consumer_did() {
     use DeedKind::{Again, Busy, Crash, Done, Held, Unknown};
     let lesson = lesson("commit-after").expect("a lesson");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
-    let take = &takes[0];
-    let before = take.plan.draw(&lesson, &take.premise.progress, false);
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, 0, &mut runs).expect("the step runs");
+    let run = &runs[0];
+    let before = run.plan.draw(&lesson, &run.premise.progress, false);
     assert_eq!(deeds(&before, 1), [(5, Done), (6, Done), (7, Busy), (8, Held), (9, Held)]);
     assert!(deeds(&before, 2).iter().all(|(_, kind)| *kind == Unknown));
     assert!(!before.to_string().contains("paid twice"), "the result is hidden until it happens");
 
-    let after = take.plan.draw(&lesson, &take.ending.progress, true);
+    let after = run.plan.draw(&lesson, &run.ending.progress, true);
     assert_eq!(deeds(&after, 1), [(5, Done), (6, Done), (7, Crash)]);
     assert_eq!(deeds(&after, 2), [(5, Again), (6, Again), (7, Done), (8, Done), (9, Done)]);
     assert!(after.to_string().contains("3. 2 customers paid twice"), "{after}");
-    assert_eq!(take.outcome.holding, ["charged"]);
+    assert_eq!(run.outcome.holding, ["charged"]);
 }
 
 #[test]
 fn a_try_follows_its_knobs_and_rejects_other_values() {
     let lesson = lesson("commit-after").expect("a lesson");
-    let run = |early: &str, crash: i64| Take::of_try(&lesson, 2, &[early.into(), "off".into(), crash.into()]);
+    let run = |early: &str, crash: i64| StepRun::of_try(&lesson, 2, &[early.into(), "off".into(), crash.into()]);
     let figures = |early, crash| run(early, crash).expect("a try").outcome.figures;
     assert_eq!(figures("off", 1), [0, 1].map(Value::Int));
     assert_eq!(figures("off", 3), [0, 3].map(Value::Int));
@@ -189,18 +189,18 @@ fn a_pattern_may_name_a_value_that_is_defined_later() {
     let files =
         edited("commit-after", "[live]\n", "[live]\na_kills = 'count(Killed{node: z_victim})'\nz_victim = '1101'\n");
     let lesson = Lesson::read(&files).expect("a lesson");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
-    assert_eq!(takes[0].outcome.variables.fill("{a_kills}"), "1");
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, 0, &mut runs).expect("the step runs");
+    assert_eq!(runs[0].outcome.variables.fill("{a_kills}"), "1");
 }
 
 #[test]
 fn a_log_is_numbered_once_offsets_have_been_introduced() {
     let is_numbered = |name| {
         let lesson = lesson(name).expect("a lesson");
-        let mut takes = Vec::new();
-        step::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("the steps run");
-        let mut rows = takes.iter().flat_map(|take| take.plan.draw(&lesson, &take.ending.progress, true).rows);
+        let mut runs = Vec::new();
+        step::runs_up_to(&lesson, lesson.steps.len() - 1, &mut runs).expect("the steps run");
+        let mut rows = runs.iter().flat_map(|run| run.plan.draw(&lesson, &run.ending.progress, true).rows);
         rows.any(|row| match row.body {
             Body::Log(log) => log.has_offsets,
             Body::Tiers(tiers) => tiers.has_offsets,
@@ -216,10 +216,10 @@ fn the_options_of_predictions_are_shuffled() {
     for name in course::path(CORE).expect("the path").lessons {
         let lesson = lesson(name).expect("a lesson");
         for (index, step) in lesson.steps.iter().enumerate() {
-            let Some(direction) = step::of(step).filter(|it| it.is_prediction()) else { continue };
+            let Some(spec) = step::of(step).filter(|it| it.is_prediction()) else { continue };
             let captions = Captions::of(&lesson, index);
-            let shown = captions.options(direction, &Variables::default());
-            assert_eq!(shown, captions.options(direction, &Variables::default()), "a step keeps its order");
+            let shown = captions.options(spec, &Variables::default());
+            assert_eq!(shown, captions.options(spec, &Variables::default()), "a step keeps its order");
             let first = step::fields(captions.line("option").expect("an option"))[0];
             counts[shown.iter().position(|(name, _)| name == first).expect("it is shown").min(2)] += 1;
         }
@@ -232,7 +232,7 @@ fn the_options_of_predictions_are_shuffled() {
 fn each_lesson_of_the_core_path_has_a_free_step_and_ends_with_two_questions() {
     for name in course::path(CORE).expect("the path").lessons {
         let lesson = lesson(name).expect("a lesson");
-        let is_free = |step| step::of(step).is_some_and(|direction| direction.play.is_some());
+        let is_free = |step| step::of(step).is_some_and(|spec| spec.play.is_some());
         assert!(lesson.steps.iter().any(is_free), "{name} has no free step");
         let mut closing = lesson.steps.iter().rev().skip(1).take(2);
         assert!(closing.all(|step| matches!(step.kind, StepKind::Predict(_))), "{name}");
@@ -289,9 +289,9 @@ fn assert_plays(directory: &Path) {
 #[test]
 fn a_replica_of_the_offsets_topic_shows_the_offsets_that_the_coordinator_holds() {
     let lesson = lesson("kill-the-coordinator").expect("a lesson");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, 2, &mut takes).expect("the step runs");
-    let picture = takes[2].plan.draw(&lesson, &takes[2].ending.progress, true);
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, 2, &mut runs).expect("the step runs");
+    let picture = runs[2].plan.draw(&lesson, &runs[2].ending.progress, true);
 
     let (Body::Shelf(memory), Body::Log(log)) = (&picture.rows[0].body, &picture.rows[1].body) else {
         panic!("{picture}")
@@ -307,10 +307,10 @@ fn a_starting_broker_keeps_the_records_that_it_stored_before_a_clean_shutdown() 
     let until_in_sync = "'until successor in t(\"orders\").p(0).isr && calm',\n    \"wait 4s\"";
     files.lesson = files.lesson.replace(until_in_sync, "'wait 200ms'").leak();
     let lesson = Lesson::read(&files).expect("a lesson");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, 3, &mut takes).expect("the steps run");
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, 3, &mut runs).expect("the steps run");
 
-    let picture = takes[3].plan.draw(&lesson, &takes[3].ending.progress, true);
+    let picture = runs[3].plan.draw(&lesson, &runs[3].ending.progress, true);
     let starting = picture.rows.iter().find(|row| row.party.state == "Starting").expect("a starting broker");
     let Body::Log(log) = &starting.body else { panic!("{picture}") };
     assert!(log.tiles.iter().any(|tile| tile.value == "milk"), "{picture}");

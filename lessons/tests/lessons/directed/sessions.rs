@@ -3,7 +3,7 @@
 use lab_lessons::{
     Lesson, LessonFiles,
     from_session::{Starter, starter},
-    step::takes_up_to,
+    step::runs_up_to,
 };
 use lab_runtime::machine::Time;
 use lab_sim::sim::{Session, read_action, timeline::Timeline};
@@ -20,10 +20,10 @@ fn replayed(session: &Session) -> Starter {
     let files =
         LessonFiles { name: "mine", lesson: made.lesson.clone().leak(), words: made.words.clone().leak(), quiz: "" };
     let lesson = Lesson::read(&files).unwrap();
-    let mut takes = Vec::new();
-    takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).unwrap();
+    let mut runs = Vec::new();
+    runs_up_to(&lesson, lesson.steps.len() - 1, &mut runs).unwrap();
 
-    let world = &takes.last().unwrap().ending.world;
+    let world = &runs.last().unwrap().ending.world;
     let sandbox = Timeline::new(&Session { cursor: world.now(), ..session.clone() }).unwrap();
     assert_eq!(world.actions(), sandbox.world().actions(), "{}", made.lesson);
     assert_eq!(world.hash(), sandbox.world().hash(), "{}", made.lesson);

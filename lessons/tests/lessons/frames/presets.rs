@@ -5,7 +5,7 @@ use lab_common::id::NodeId;
 use lab_picture::{
     activity::{Channel, is_drawn},
     frame::Frame,
-    motion::{Film, Source},
+    motion::{LiveScheduler, Source},
 };
 use lab_runtime::{
     trace::EventKind,
@@ -67,7 +67,7 @@ fn an_acknowledged_record_stays_committed_during_an_election() {
 
 struct Run {
     world: World,
-    film: Film,
+    scheduler: LiveScheduler,
     screen: f64,
     seen: usize,
     commitments: Commitments,
@@ -78,13 +78,13 @@ impl Run {
     fn open(preset: &str, seed: u64) -> Self {
         let scenario = Scenario::parse(preset).unwrap();
         let opens_at = scenario.opens_at;
-        let film = Film::new(Source::Simulated { rate: 1 });
+        let scheduler = LiveScheduler::new(Source::Simulated { rate: 1 });
         let world = World::new(scenario, seed);
         let mut run =
-            Self { world, film, screen: 0.0, seen: 0, commitments: Commitments::default(), script: preset.into() };
+            Self { world, scheduler, screen: 0.0, seen: 0, commitments: Commitments::default(), script: preset.into() };
         run.world.run_until(opens_at);
         run.feed();
-        run.screen = run.film.clock().screen(opens_at);
+        run.screen = run.scheduler.clock().screen(opens_at);
         run
     }
 
@@ -93,7 +93,7 @@ impl Run {
         for word in line.split(' ') {
             let action = parse_action(word).unwrap();
             if self.world.act(&action).is_ok() {
-                self.film.note(self.world.now(), &action);
+                self.scheduler.note(self.world.now(), &action);
                 self.script += &format!(" {word}");
             }
             self.feed();
@@ -103,7 +103,7 @@ impl Run {
 
     fn feed(&mut self) {
         for event in self.world.events_since(self.seen) {
-            self.film.observe(event);
+            self.scheduler.observe(event);
             self.commitments.observe(event);
         }
         self.seen = self.world.events().len();
@@ -113,22 +113,22 @@ impl Run {
     fn play(&mut self, seconds: f64) -> Verdict {
         for _ in 0..=(seconds * 1000.0 / TICK_MS) as usize {
             self.screen += TICK_MS;
-            while let due = self.film.clock().time(self.screen)
+            while let due = self.scheduler.clock().time(self.screen)
                 && self.world.now() < due
             {
                 self.world.run_until(self.world.next_at().map_or(due, |next| next.min(due)));
                 self.feed();
             }
 
-            let frame = self.film.frame(self.screen);
+            let frame = self.scheduler.frame(self.screen);
             let view = self.world.view();
-            self.film.observe_deadlines(&view);
+            self.scheduler.observe_deadlines(&view);
             self.check(&frame, &view).map_err(|fault| {
                 format!(
                     "{fault}\n{}\n{}{}",
                     self.script,
                     text::motion(&frame),
-                    text::map(&view, self.film.history(view.at))
+                    text::map(&view, self.scheduler.history(view.at))
                 )
             })?;
         }
@@ -148,7 +148,7 @@ impl Run {
         }
 
         self.commitments.check_offsets(view)?;
-        self.commitments.check_records(view, self.film.history(view.at))
+        self.commitments.check_records(view, self.scheduler.history(view.at))
     }
 }
 

@@ -9,10 +9,10 @@ use fastrand::Rng;
 use lab_lessons::{
     Lesson, lessons, step,
     step::{
-        LinkKind, Surroundings, Take,
+        LinkKind, StepRun, Surroundings,
         picture::{Body, DeedKind, Picture, TileKind, Tone},
         places,
-        reel::{PREMISE_MS, Reel},
+        scheduler::{PREMISE_MS, StepScheduler},
     },
 };
 use lab_picture::{
@@ -32,41 +32,41 @@ use super::{
 pub const TICK_MS: f64 = 250.0;
 
 pub struct Played {
-    pub reel: Reel,
+    pub scheduler: StepScheduler,
     /// The picture and the frame at each tick after the premise.
     pub frames: Vec<(Picture, Frame)>,
     faults: Vec<String>,
 }
 
-/// Plays `take` as the page does, and checks each frame.
-pub fn play(lesson: &Lesson, take: &Take) -> Played {
-    let reel = Reel::new(lesson, take);
-    let mut replay = timeline::beginning_with(take.premise.world.clone(), take.ending.world.actions().to_vec());
-    let mut progress = take.premise.progress.clone();
+/// Plays `run` as the page does, and checks each frame.
+pub fn play(lesson: &Lesson, run: &StepRun) -> Played {
+    let scheduler = StepScheduler::new(lesson, run);
+    let mut replay = timeline::beginning_with(run.premise.world.clone(), run.ending.world.actions().to_vec());
+    let mut progress = run.premise.progress.clone();
     let mut commitments = Commitments::default();
     let mut exact = Picture::default();
     let mut frames: Vec<(Picture, Frame)> = Vec::new();
     let mut faults = Vec::new();
 
-    for tick in 0..=((reel.length() - PREMISE_MS) / TICK_MS).ceil() as u32 {
-        let screen = (PREMISE_MS + f64::from(tick) * TICK_MS).min(reel.length());
-        if frames.last().is_none_or(|(_, frame)| frame.time != reel.time(screen)) {
-            replay.seek(reel.time(screen));
+    for tick in 0..=((scheduler.length() - PREMISE_MS) / TICK_MS).ceil() as u32 {
+        let screen = (PREMISE_MS + f64::from(tick) * TICK_MS).min(scheduler.length());
+        if frames.last().is_none_or(|(_, frame)| frame.time != scheduler.time(screen)) {
+            replay.seek(scheduler.time(screen));
             let events = replay.world().events_since(progress.evidence.seen() as usize);
             progress.evidence.observe(&replay.world().view(), events.inspect(|event| commitments.observe(event)));
-            exact = take.plan.draw(lesson, &progress, true);
+            exact = run.plan.draw(lesson, &progress, true);
         }
 
         let view = progress.evidence.view();
         let mut picture = exact.clone();
-        reel.animate(screen, &mut picture);
-        let frame = reel.frame(screen, &picture, view);
-        let surroundings = take.plan.surroundings(lesson, &picture, view);
+        scheduler.animate(screen, &mut picture);
+        let frame = scheduler.frame(screen, &picture, view);
+        let surroundings = run.plan.surroundings(lesson, &picture, view);
         let check_places = |it| {
             let verdict = check_places(it, &picture, view).and_then(|()| check_wire(it, &surroundings));
             verdict.map_err(|fault| format!("{}: {fault}", text::flight(it)))
         };
-        let verdict = rules::check_frame(&frame, view, &take.ending.world)
+        let verdict = rules::check_frame(&frame, view, &run.ending.world)
             .and_then(|()| check_values(&picture, &exact))
             .and_then(|()| check_labels(&picture))
             .and_then(|()| frame.travelling().try_for_each(check_places))
@@ -76,7 +76,7 @@ pub fn play(lesson: &Lesson, take: &Take) -> Played {
         }
         frames.push((picture, frame));
     }
-    Played { reel, frames, faults }
+    Played { scheduler, frames, faults }
 }
 
 /// Checks that motion has changed no value of the picture that is `exact` for the instant.
@@ -195,7 +195,7 @@ fn records(picture: &Picture) -> Vec<Place> {
 }
 
 /// Returns the faults that make a true step hard to follow.
-fn check_direction(lesson: &Lesson, take: &Take, Played { reel, frames, .. }: &Played) -> Vec<String> {
+fn check_spec(lesson: &Lesson, run: &StepRun, Played { scheduler, frames, .. }: &Played) -> Vec<String> {
     let mut faults = Vec::new();
     // The step's action may resume a broker, in whose socket records have been waiting.
     let mut reached = records(&frames[0].0);
@@ -213,12 +213,12 @@ fn check_direction(lesson: &Lesson, take: &Take, Played { reel, frames, .. }: &P
 
     let checks = [
         require(
-            frames[frames.len() - 1].0 == take.plan.draw(lesson, &take.ending.progress, true),
+            frames[frames.len() - 1].0 == run.plan.draw(lesson, &run.ending.progress, true),
             "it does not reach its ending",
         ),
         require(frames.is_sorted_by_key(|(_, frame)| frame.time), "its clock runs backwards"),
-        require(reel.callouts.array_windows().all(|[a, b]| b - a > 2499.0), "a callout cannot be read"),
-        require(reel.length() <= 36_000.0, "it is too long"),
+        require(scheduler.callouts.array_windows().all(|[a, b]| b - a > 2499.0), "a callout cannot be read"),
+        require(scheduler.length() <= 36_000.0, "it is too long"),
     ];
     faults.into_iter().chain(checks.into_iter().filter_map(Result::err)).collect()
 }
@@ -264,20 +264,21 @@ fn every_frame_of_every_step_is_true() {
     let mut faults = Vec::new();
     let mut listing = String::new();
     for lesson in chosen_lessons() {
-        let mut takes = Vec::new();
-        step::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("its steps run");
+        let mut runs = Vec::new();
+        step::runs_up_to(&lesson, lesson.steps.len() - 1, &mut runs).expect("its steps run");
         for (index, step) in lesson.steps.iter().enumerate() {
-            if let Some(direction) = step::of(step).filter(|it| it.play.is_some()) {
-                takes.push(Take::of_try(&lesson, index, &direction.starting_knobs()).expect("a try").into());
+            if let Some(spec) = step::of(step).filter(|it| it.play.is_some()) {
+                runs.push(StepRun::of_try(&lesson, index, &spec.starting_knobs()).expect("a try").into());
             }
         }
 
-        for take in &takes {
-            let name = format!("{} {}", lesson.name, lesson.steps[take.step].name);
-            let played = play(&lesson, take);
-            write!(listing, "{name}, {:.0} s\n{}", played.reel.length() / 1000.0, summary(&played.frames)).unwrap();
+        for run in &runs {
+            let name = format!("{} {}", lesson.name, lesson.steps[run.step].name);
+            let played = play(&lesson, run);
+            write!(listing, "{name}, {:.0} s\n{}", played.scheduler.length() / 1000.0, summary(&played.frames))
+                .unwrap();
             faults.extend(
-                check_direction(&lesson, take, &played).iter().chain(&played.faults).map(|it| format!("{name}: {it}")),
+                check_spec(&lesson, run, &played).iter().chain(&played.faults).map(|it| format!("{name}: {it}")),
             );
         }
     }
@@ -306,13 +307,13 @@ fn every_frame_of_a_free_step_is_true_with_other_settings() {
     let mut faults = Vec::new();
     for lesson in chosen_lessons() {
         for (index, step) in lesson.steps.iter().enumerate() {
-            let Some(free) = step::of(step).and_then(|direction| direction.play.as_ref()) else { continue };
+            let Some(free) = step::of(step).and_then(|spec| spec.play.as_ref()) else { continue };
             let other = |knob: &step::Knob| {
                 let others = Vec::from_iter(knob.domain.values().into_iter().filter(|value| *value != knob.start));
                 rng.choice(others).unwrap_or(knob.solution.clone())
             };
             let values = Vec::from_iter(free.knobs.iter().map(other));
-            let played = play(&lesson, &Take::of_try(&lesson, index, &values).expect("a try"));
+            let played = play(&lesson, &StepRun::of_try(&lesson, index, &values).expect("a try"));
             faults
                 .extend(played.faults.iter().map(|fault| format!("{} {} {values:?}: {fault}", lesson.name, step.name)));
         }

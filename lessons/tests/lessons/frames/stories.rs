@@ -4,7 +4,7 @@ use lab_common::id::NodeId;
 use lab_lessons::{
     lesson, step,
     step::{
-        Knob, Take,
+        Knob, StepRun,
         picture::{Body, Picture},
     },
 };
@@ -17,9 +17,9 @@ use super::{
 
 fn frames_of(name: &str, step: usize) -> Vec<(Picture, Frame)> {
     let lesson = lesson(name).expect("a lesson");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
-    play(&lesson, takes.last().expect("a take")).frames
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, step, &mut runs).expect("its steps run");
+    play(&lesson, runs.last().expect("a take")).frames
 }
 
 /// Returns what travels or slides while the clock is held, in order.
@@ -97,7 +97,7 @@ fn a_learner_can_act_between_any_two_events() {
             let value = |it: &Knob| {
                 if it.is_moment() { moment.map_or(it.start.clone(), Into::into) } else { it.solution.clone() }
             };
-            Take::of_try(&lesson, step, &Vec::from_iter(knobs.iter().map(value))).expect(name)
+            StepRun::of_try(&lesson, step, &Vec::from_iter(knobs.iter().map(value))).expect(name)
         };
 
         let watched = run(None);
@@ -105,9 +105,9 @@ fn a_learner_can_act_between_any_two_events() {
         let events = events.filter(|it| ["BatchSent", "Appended", "ProduceResponse"].contains(&it.name));
         let mut verdicts = Vec::new();
         for ms in events.map(|it| it.at.ms_since(watched.starts_at()) as i64 + 1).filter(|ms| *ms < 4500) {
-            let take = run(Some(ms));
-            assert_eq!(take.plan.problems, Vec::<String>::new(), "{name} at {ms} ms");
-            verdicts.push(take.outcome.is_target_met);
+            let run = run(Some(ms));
+            assert_eq!(run.plan.problems, Vec::<String>::new(), "{name} at {ms} ms");
+            verdicts.push(run.outcome.is_target_met);
         }
         assert!(verdicts.contains(&true) && verdicts.contains(&false), "{name}: {verdicts:?}");
     }
@@ -117,7 +117,7 @@ fn a_learner_can_act_between_any_two_events() {
 fn dropping_the_connection_loses_the_message_that_is_on_its_wire() {
     let lesson = lesson("lost-answer").expect("a lesson");
     let run =
-        |ms: u64| Take::of_try(&lesson, 2, &["true".into(), "producer".into(), (ms as i64).into()]).expect("a try");
+        |ms: u64| StepRun::of_try(&lesson, 2, &["true".into(), "producer".into(), (ms as i64).into()]).expect("a try");
     let watched = run(4500);
 
     let mut replies = Vec::new();
@@ -133,13 +133,13 @@ fn dropping_the_connection_loses_the_message_that_is_on_its_wire() {
 #[test]
 fn an_actor_that_only_the_outcome_involves_appears_after_the_prediction() {
     let lesson = lesson("acks").expect("a lesson");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, 1, &mut takes).expect("its steps run");
-    let take = takes.last().expect("a take");
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, 1, &mut runs).expect("its steps run");
+    let run = runs.last().expect("a take");
 
-    let has_controller = [(&take.premise, false), (&take.ending, true)].map(|(moment, has_started)| {
-        let picture = take.plan.draw(&lesson, &moment.progress, has_started);
-        let surroundings = take.plan.surroundings(&lesson, &picture, moment.progress.evidence.view());
+    let has_controller = [(&run.premise, false), (&run.ending, true)].map(|(moment, has_started)| {
+        let picture = run.plan.draw(&lesson, &moment.progress, has_started);
+        let surroundings = run.plan.surroundings(&lesson, &picture, moment.progress.evidence.view());
         surroundings.actors.iter().flatten().any(|actor| actor.party.name == "Controller")
     });
     assert_eq!(has_controller, [false, true]);

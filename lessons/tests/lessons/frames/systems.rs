@@ -44,10 +44,10 @@ pub fn check_flight(system: &System, flight: &Flight) -> Verdict {
 fn frames_of(name: &str, step: &str) -> Vec<(Rc<System>, Frame)> {
     let lesson = lesson(name).expect("a lesson");
     let step = lesson.steps.iter().position(|it| it.name == step).expect("a step");
-    let mut takes = Vec::new();
-    step::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, step, &mut runs).expect("its steps run");
 
-    let frames = play(&lesson, takes.last().expect("a take")).frames.into_iter();
+    let frames = play(&lesson, runs.last().expect("a take")).frames.into_iter();
     let frames = frames.map(|(picture, frame)| match &picture.rows[0].body {
         Body::System(system) => (system.clone(), frame),
         _ => panic!("{name} draws no system"),

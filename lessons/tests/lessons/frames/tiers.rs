@@ -5,7 +5,7 @@ use std::rc::Rc;
 use lab_lessons::{
     Lesson, lesson, step,
     step::{
-        Take,
+        StepRun,
         picture::{Body, Picture, TileKind, Tone},
         places,
     },
@@ -48,24 +48,24 @@ pub fn check_flight(tiers: &Tiers, flight: &Flight, view: &ClusterView) -> Verdi
 /// One step, as the learner sees it.
 struct Step {
     lesson: Lesson,
-    take: Rc<Take>,
+    run: Rc<StepRun>,
 }
 
 impl Step {
     fn of(name: &str, step: &str) -> Self {
         let lesson = lesson(name).expect("a lesson");
         let step = lesson.steps.iter().position(|it| it.name == step).expect("a step");
-        let mut takes = Vec::new();
-        step::takes_up_to(&lesson, step, &mut takes).expect("its steps run");
-        Self { lesson, take: takes.pop().expect("a take") }
+        let mut runs = Vec::new();
+        step::runs_up_to(&lesson, step, &mut runs).expect("its steps run");
+        Self { lesson, run: runs.pop().expect("a take") }
     }
 
     fn opening(&self) -> Rc<Tiers> {
-        tiers(&self.take.waiting_plan(&self.lesson).draw(&self.lesson, &self.take.premise.progress, false))
+        tiers(&self.run.waiting_plan(&self.lesson).draw(&self.lesson, &self.run.premise.progress, false))
     }
 
     fn ending(&self) -> Rc<Tiers> {
-        tiers(&self.take.plan.draw(&self.lesson, &self.take.ending.progress, true))
+        tiers(&self.run.plan.draw(&self.lesson, &self.run.ending.progress, true))
     }
 
     /// Returns the flights in their order. Those that travel together are sorted, and form one text.
@@ -75,7 +75,7 @@ impl Step {
             texts.sort();
             texts.join(", ")
         };
-        let frames = play(&self.lesson, &self.take).frames;
+        let frames = play(&self.lesson, &self.run).frames;
         let mut legs = Vec::from_iter(frames.iter().map(|(_, frame)| together(frame.travelling().collect())));
         legs.dedup();
         legs.retain(|leg| !leg.is_empty());

@@ -7,7 +7,7 @@ use crate::{
     base::{hooks::use_heading, icon::Glyph},
     state::{
         challenge::{Listing, listings},
-        memory::use_memory,
+        saved::use_saved_progress,
     },
     views::widgets::text::filled,
 };
@@ -22,8 +22,8 @@ pub(super) struct ListProps {
 
 #[component]
 pub(super) fn List(props: &ListProps) -> Html {
-    let (heading, memory, reports) = (use_heading(), use_memory(), use_reports(props.on_report.clone()));
-    let is_solved = |listing: &Listing| memory.challenges.contains(&listing.name);
+    let (heading, saved, reports) = (use_heading(), use_saved_progress(), use_reports(props.on_report.clone()));
+    let is_solved = |listing: &Listing| saved.challenges.contains(&listing.name);
     let solved = listings().iter().filter(|listing| is_solved(listing)).count();
     let card = |(number, listing): (usize, &Listing)| {
         html! {

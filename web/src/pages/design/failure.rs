@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::{
     base::{pace, storage::Storage},
-    state::{context::use_lab, memory::run},
+    state::{context::use_lab, saved::run},
     views::widgets::text::filled,
 };
 

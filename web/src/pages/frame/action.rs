@@ -14,8 +14,8 @@ use crate::{
     state::{
         context::use_lab,
         lab::{ActiveQuestion, CourseView, Lab, StepPhase, Verdict},
-        memory::{Memory, SavedPosition},
         path::{self, Onward},
+        saved::{SavedPosition, SavedProgress},
     },
     views::widgets::markdown::formatted,
 };
@@ -101,7 +101,7 @@ impl Primary {
     /// Returns what the primary button does on the summary shown at the end of a lesson. If the learner did not pass,
     /// the button restarts the lesson. Otherwise it leads on along the learner's path.
     fn after(course: &CourseView) -> Self {
-        if course.passed { Self::Go(path::after_lesson(&Memory::load(), &course.name)) } else { Self::Restart }
+        if course.passed { Self::Go(path::after_lesson(&SavedProgress::load(), &course.name)) } else { Self::Restart }
     }
 
     fn content(&self, is_question_in_view: bool) -> Html {

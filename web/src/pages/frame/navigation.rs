@@ -6,7 +6,7 @@ use gloo::{events::EventListener, utils::history};
 use lab_lessons::{Lesson, markdown, step};
 use yew::prelude::*;
 
-use crate::state::{context::use_lab, lab::CourseView, memory::Memory};
+use crate::state::{context::use_lab, lab::CourseView, saved::SavedProgress};
 
 /// Returns a step's number, with its heading unless that needs the step's own values.
 pub(super) fn step_name(lesson: &Lesson, step: usize) -> String {
@@ -25,7 +25,7 @@ pub(super) struct StepsProps {
 pub(super) fn Steps(props: &StepsProps) -> Html {
     let lab = use_lab();
     let Some(lesson) = lab.lesson() else { return Html::default() };
-    let furthest = Memory::load().lessons.get(&lesson.name).map_or(0, |it| it.step).max(props.step);
+    let furthest = SavedProgress::load().lessons.get(&lesson.name).map_or(0, |it| it.step).max(props.step);
     let has_links = step::is_directed(&lesson) && !lab.is_live();
 
     let segment = |index: usize| {

@@ -20,7 +20,7 @@ use crate::{
     state::{
         context::{use_click, use_lab},
         lab::{CourseView, Lab, StepPhase},
-        memory::Memory,
+        saved::SavedProgress,
         ui::{Dialog, UiAction},
     },
     views::{
@@ -45,13 +45,13 @@ pub(super) struct PaneProps {
 pub(super) fn Pane(props: &PaneProps) -> Html {
     let (lab, course, body) = (use_lab(), &props.course, use_node_ref());
     let path = use_memo(course.name.clone(), |name| {
-        Memory::load()
+        SavedProgress::load()
             .learning_path()
             .and_then(|path| Some((format!("#course={}", path.name), path_place(path, name)?)))
     });
     let (back, section) = (*path).clone().unwrap_or_else(|| ("#course".into(), course.module.clone()));
     let can_test_out = use_memo((course.name.clone(), course.step), |_| {
-        lab.lesson().is_some_and(|lesson| Memory::load().can_test_out(&lesson))
+        lab.lesson().is_some_and(|lesson| SavedProgress::load().can_test_out(&lesson))
     });
     let share = use_click(|| UiAction::Dialog(Some(Dialog::Share)));
     let is_locked = course.active.as_ref().is_some_and(|active| !active.is_open() && course.step + 1 < course.steps);

@@ -17,8 +17,8 @@ use crate::{
     pages::site::{SiteHeader, path_place, real_cluster_address},
     state::{
         lab::Snapshot,
-        memory::{Memory, use_memory},
         path::{self, Stop},
+        saved::{SavedProgress, use_saved_progress},
     },
     views::widgets::project::project_links,
 };
@@ -50,7 +50,7 @@ pub(crate) fn Home(props: &HomeProps) -> Html {
 
 #[component]
 fn Ways() -> Html {
-    let (outcome, memory) = (use_state_eq(|| ""), use_memory());
+    let (outcome, saved) = (use_state_eq(|| ""), use_saved_progress());
     let copy = Callback::from({
         let outcome = outcome.setter();
         move |_: MouseEvent| {
@@ -74,7 +74,7 @@ fn Ways() -> Html {
     };
     html! {
         <div class="ui-page">
-            <nav class="hm-ways" aria-label="Lessons">{ next_step(&memory) }{ for WAYS.into_iter().map(way) }</nav>
+            <nav class="hm-ways" aria-label="Lessons">{ next_step(&saved) }{ for WAYS.into_iter().map(way) }</nav>
             <section class="hm-real" aria-labelledby="real-cluster">
                 <h2 id="real-cluster"><a href={real_cluster_address()}>{ "Run it as a real cluster" }</a></h2>
                 <span class="hm-command"><code>{ COMMAND }</code><button class="ui-icon" aria-label="Copy the command" onclick={copy}><Glyph name="copy" /></button></span>
@@ -96,11 +96,11 @@ fn real_code_note() -> Html {
 }
 
 /// Returns the address of the lesson or challenge that the learner should take next, a call to action and a description.
-fn next_stop(memory: &Memory) -> (String, &'static str, String) {
-    let followed = memory.learning_path();
-    match path::next(memory, followed) {
+fn next_stop(saved: &SavedProgress) -> (String, &'static str, String) {
+    let followed = saved.learning_path();
+    match path::next(saved, followed) {
         Some(stop) => {
-            let title = if memory.lessons.is_empty() { "Start the course" } else { "Continue the course" };
+            let title = if saved.lessons.is_empty() { "Start the course" } else { "Continue the course" };
             let detail = match stop {
                 Stop::Lesson(lesson) => {
                     followed.and_then(|path| path_place(path, lesson.name)).unwrap_or(format!("{} min", lesson.minutes))
@@ -113,7 +113,7 @@ fn next_stop(memory: &Memory) -> (String, &'static str, String) {
     }
 }
 
-fn next_step(memory: &Memory) -> Html {
-    let (href, title, text) = next_stop(memory);
+fn next_step(saved: &SavedProgress) -> Html {
+    let (href, title, text) = next_stop(saved);
     html! { <a class="ui-card is-next" {href}><span class="ui-badge"><Glyph name="book" /></span><div><h2>{ title }</h2><p>{ text }</p></div><Glyph name="right" /></a> }
 }

@@ -22,8 +22,8 @@ use crate::{
     state::{
         context::use_lab,
         lab::{Lab, Snapshot},
-        memory::{Memory, use_memory},
         model::{self, runs},
+        saved::{SavedProgress, use_saved_progress},
     },
     views::{
         motion::{pace_label, use_focus, use_revision},
@@ -58,7 +58,7 @@ pub(super) struct NarrationProps {
 #[component]
 pub(super) fn Narration(props: &NarrationProps) -> Html {
     let lab = use_lab();
-    let memory = use_memory();
+    let saved = use_saved_progress();
     let main_ref = use_node_ref();
     let followed = use_mut_ref(|| None::<Failover>);
     let snapshot = &props.snapshot;
@@ -67,7 +67,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     let headlines = model::headlines(view);
     let described = headlines.iter().find(|it| it.partition.name == name).map(|it| it.partition.clone());
     let partition = described.unwrap_or_else(|| PartitionView { leader: -1, ..PartitionView::default() });
-    let film = snapshot.playhead.film.borrow();
+    let scheduler = snapshot.playhead.scheduler.borrow();
     let revision = use_revision();
     let channels = vec![Write, Replicate, Acknowledge, ToController, FromController, Handover];
     use_focus(Focus { channels: Some(channels), partitions: Some(vec![name.clone()]) });
@@ -114,7 +114,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     let failover = followed.borrow();
     let stage = Stage {
         view,
-        history: film.history(view.at),
+        history: scheduler.history(view.at),
         timers: Timers::of(view),
         partition: &partition,
         failover: failover.as_ref(),
@@ -129,13 +129,13 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
             { stage.draw(snapshot, revision, &onact) }
             <div class="hm-steps" aria-live="polite">{ steps::draw(&stage) }</div>
             <div class="hm-action">
-                { main_button(&stage, &memory, &onact, &main_ref) }
+                { main_button(&stage, &saved, &onact, &main_ref) }
                 if phase == Phase::Ended { <button class="ui-quiet" onclick={again}><Glyph name="replay" />{ "Break it again" }</button> }
                 if phase != Phase::Ended || snapshot.playing {
                     <button class="ui-icon" aria-label={label} title={label} onclick={toggle}><Glyph name={glyph} /></button>
                     { pace_label(snapshot) }
                 }
-                if phase != Phase::Ended { <a class="ui-quiet hm-course" href={next_stop(&memory).0}>{ "Go to the course" }</a> }
+                if phase != Phase::Ended { <a class="ui-quiet hm-course" href={next_stop(&saved).0}>{ "Go to the course" }</a> }
             </div>
             if phase == Phase::Running { { real_code_note() } }
         </div>
@@ -152,7 +152,7 @@ fn restart_brokers(lab: &Lab) {
 
 /// Renders the main button. It is one element in all phases, so that it keeps the keyboard focus. During the failover
 /// it does nothing, so that a double click cannot leave the page.
-fn main_button(stage: &Stage<'_>, memory: &Memory, onact: &Callback<Action>, node_ref: &NodeRef) -> Html {
+fn main_button(stage: &Stage<'_>, saved: &SavedProgress, onact: &Callback<Action>, node_ref: &NodeRef) -> Html {
     let (content, onclick) = match Phase::of(stage.failover) {
         Phase::Running => {
             let node = NodeId(stage.partition.leader);
@@ -162,7 +162,7 @@ fn main_button(stage: &Stage<'_>, memory: &Memory, onact: &Callback<Action>, nod
         }
         Phase::Outage | Phase::Elected => (html! { <><Glyph name="timer" />{ "Failing over …" }</> }, None),
         Phase::Ended => {
-            let (address, title, _) = next_stop(memory);
+            let (address, title, _) = next_stop(saved);
             let open = Callback::from(move |_: MouseEvent| drop(gloo::utils::window().location().set_hash(&address)));
             (html! { <>{ title }<Glyph name="arrow" /></> }, Some(open))
         }

@@ -7,7 +7,7 @@ use yew::prelude::*;
 use super::ViewProps;
 use crate::{
     base::icon::Glyph,
-    state::{context::use_lab, memory::Clock},
+    state::{context::use_lab, saved::Clock},
 };
 
 #[component]

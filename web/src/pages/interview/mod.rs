@@ -20,7 +20,7 @@ use crate::{
     state::{
         context::use_lab,
         lab::{InterviewView, Place, Snapshot},
-        memory::InterviewAttempt,
+        saved::InterviewAttempt,
         ui::Ui,
     },
     views::widgets::markdown::formatted,

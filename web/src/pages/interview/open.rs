@@ -13,7 +13,7 @@ use crate::{
         context::use_lab,
         lab::InterviewView,
         library::use_answers,
-        memory::{Memory, Outcome},
+        saved::{Outcome, SavedProgress},
         typed,
     },
     views::widgets::text::filled,
@@ -96,7 +96,7 @@ fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
     let (lab, answer) = (use_lab(), use_node_ref());
     // Focus the model answer, because the button that revealed it is gone.
     use_effect_with(answer.clone(), |answer| answer.cast::<HtmlElement>().iter().for_each(|it| drop(it.focus())));
-    let missed = use_memo(model.id.clone(), |id| Memory::load().missed_points(id).to_vec());
+    let missed = use_memo(model.id.clone(), |id| SavedProgress::load().missed_points(id).to_vec());
     let point = |(index, (text, is_covered)): (usize, &(String, bool))| {
         let lab = lab.clone();
         html! {

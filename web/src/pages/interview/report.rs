@@ -9,7 +9,7 @@ use crate::{
     state::{
         context::use_lab,
         library::Loading,
-        memory::{Memory, Readiness, use_memory},
+        saved::{Readiness, SavedProgress, use_saved_progress},
     },
 };
 
@@ -17,15 +17,15 @@ use crate::{
 pub(super) fn Report(ViewProps { interview }: &ViewProps) -> Html {
     let lab = use_lab();
     let heading = use_heading();
-    let memory = use_memory();
+    let saved = use_saved_progress();
     let loading = use_state(Loading::default);
 
     let attempt = &interview.attempt;
-    let readiness = Readiness::of(&memory);
+    let readiness = Readiness::of(&saved);
     let weakest = readiness.weakest();
-    let due = review::due(&memory, &readiness, &attempt.level);
+    let due = review::due(&saved, &readiness, &attempt.level);
     let answered = attempt.outcomes.iter().filter(|it| !it.is_follow_up && !it.is_about_cluster && !it.is_skipped);
-    let saved = if Memory::persists() { " This report is saved until you start another interview." } else { "" };
+    let note = if SavedProgress::persists() { " This report is saved until you start another interview." } else { "" };
 
     let practise = {
         let lab = lab.clone();
@@ -39,10 +39,10 @@ pub(super) fn Report(ViewProps { interview }: &ViewProps) -> Html {
             <div class="rd-pair">
                 <article class="ui-card rd-card rd-summary">
                     <header class="rd-heading"><h1 ref={heading} tabindex="-1">{ "Your results" }</h1>{ results::score(attempt) }</header>
-                    <p class="iv-note">{ format!("You answered {} of {} questions.{saved}", answered.count(), attempt.rounds.len()) }</p>
+                    <p class="iv-note">{ format!("You answered {} of {} questions.{note}", answered.count(), attempt.rounds.len()) }</p>
                     <section aria-label="Your two weakest topics">
                         <h2>{ "Your two weakest topics" }</h2>
-                        { topics::tiles(&weakest, &memory) }
+                        { topics::tiles(&weakest, &saved) }
                     </section>
                     <footer>
                         <button class="ui-button is-primary" disabled={matches!(*loading, Loading::Files { .. })} onclick={practise}>{ "Practise these two topics" }</button>
@@ -52,7 +52,7 @@ pub(super) fn Report(ViewProps { interview }: &ViewProps) -> Html {
                 </article>
                 { review::missed_points(&due) }
             </div>
-            { topics::overview(&readiness, &memory) }
+            { topics::overview(&readiness, &saved) }
             <div class="rd-pair is-uneven">
                 { review::questions(&due) }
                 if !attempt.outcomes.is_empty() { <div class="ui-card iv-card">{ results::answers(attempt, Some(&readiness)) }</div> }

@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 use crate::{
     base::route::Review,
-    state::memory::{Answer, Memory, Readiness, Scoring},
+    state::saved::{Answer, Readiness, SavedProgress, Scoring},
     views::widgets::markdown::formatted,
 };
 
@@ -19,15 +19,15 @@ const MAX_QUESTIONS: usize = 8;
 const SHOWN_QUESTIONS: usize = 5;
 
 /// Returns the latest answer to each question that is due, in the order in which a candidate of `level` should review.
-pub(super) fn due<'a>(memory: &'a Memory, readiness: &Readiness, level: &str) -> Vec<&'a Answer> {
+pub(super) fn due<'a>(saved: &'a SavedProgress, readiness: &Readiness, level: &str) -> Vec<&'a Answer> {
     let mut due = Vec::new();
-    let concepts = memory.due(js_sys::Date::now());
+    let concepts = saved.due(js_sys::Date::now());
     let mut questions = SortedSet::new();
-    for answer in memory.answers.iter().rev() {
+    for answer in saved.answers.iter().rev() {
         let is_latest = questions.insert(answer.key());
         // A right answer to another question about the same concept does not correct a mistake.
         let is_due =
-            !answer.right || concepts.contains_key(&answer.concept) && memory.latest(&answer.concept) == Some(answer);
+            !answer.right || concepts.contains_key(&answer.concept) && saved.latest(&answer.concept) == Some(answer);
         // A teacher's lesson can be opened only while it is being served.
         if is_latest && is_due && (answer.teaching_lesson().is_some() || is_loaded(&answer.lesson)) {
             due.push(((readiness.priority(answer, level), !answer.sure), answer));

@@ -16,13 +16,13 @@ use crate::{
     state::{
         context::use_lab,
         library::Loading,
-        memory::{Memory, Readiness, Standing, Topic, use_memory},
+        saved::{Readiness, SavedProgress, Standing, Topic, use_saved_progress},
     },
 };
 
 #[component]
 pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
-    let (lab, heading, memory) = (use_lab(), use_heading(), use_memory());
+    let (lab, heading, saved) = (use_lab(), use_heading(), use_saved_progress());
     let options = use_state(|| {
         let level = LEVELS.iter().find(|(letter, _)| *letter == interview.attempt.level).unwrap_or(&LEVELS[0]).0;
         InterviewOptions {
@@ -67,8 +67,8 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     };
     let toggle_clock = set(&has_clock, !*has_clock);
 
-    let readiness = Readiness::of(&memory);
-    let due = review::due(&memory, &readiness, &options.level);
+    let readiness = Readiness::of(&saved);
+    let due = review::due(&saved, &readiness, &options.level);
     let missed = due.iter().filter(|answer| !answer.right).count();
     let note = match options.modules.len() {
         0 => "Select at least one topic.".into(),
@@ -89,7 +89,7 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
                     <fieldset><legend>{ "Level" }</legend><div class="iv-choices">{ for LEVELS.into_iter().map(level) }</div></fieldset>
                     <fieldset><legend>{ "Length" }</legend><div class="iv-choices">{ for MINUTES.into_iter().map(length) }</div></fieldset>
                 </div>
-                { topic_choices(&options, &readiness, &memory) }
+                { topic_choices(&options, &readiness, &saved) }
                 <footer class="iv-footer">
                     <div>
                         <label class="iv-check"><input type="checkbox" checked={*has_clock} onchange={toggle_clock} />{ "Show a countdown clock" }</label>
@@ -123,13 +123,13 @@ fn focus_review(_: MouseEvent) {
     }
 }
 
-fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readiness, memory: &Memory) -> Html {
+fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readiness, saved: &SavedProgress) -> Html {
     let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**options).clone() };
     let shortcut = |label: &str, modules| html! { <button type="button" class="ui-quiet" onclick={set(options, with(modules))}>{ label }</button> };
     let mut started = BTreeSet::new();
     let mut weak = BTreeSet::new();
     for topic in &readiness.topics {
-        if course_entries().iter().any(|it| it.module == topic.name && memory.lessons.contains_key(it.name)) {
+        if course_entries().iter().any(|it| it.module == topic.name && saved.lessons.contains_key(it.name)) {
             started.insert(topic.name.to_owned());
         }
         if topic.standing() == Standing::Weak {
@@ -142,8 +142,8 @@ fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readine
         let onchange = set(options, with(&options.modules ^ &BTreeSet::from([topic.name.to_owned()])));
         html! {
             <label>
-                <input type="checkbox" name="topic" aria-label={topic.name} aria-description={topics::description(topic, memory)} {checked} {onchange} />
-                { topics::tile(topic, memory) }
+                <input type="checkbox" name="topic" aria-label={topic.name} aria-description={topics::description(topic, saved)} {checked} {onchange} />
+                { topics::tile(topic, saved) }
             </label>
         }
     };

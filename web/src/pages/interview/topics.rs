@@ -5,25 +5,25 @@ use yew::prelude::*;
 
 use crate::{
     base::icon::Glyph,
-    state::memory::{Memory, RECENT, Readiness, SOLID, Standing, Topic},
+    state::saved::{RECENT, Readiness, SOLID, SavedProgress, Standing, Topic},
 };
 
 /// Renders the report's card with every topic.
-pub(super) fn overview(readiness: &Readiness, memory: &Memory) -> Html {
+pub(super) fn overview(readiness: &Readiness, saved: &SavedProgress) -> Html {
     html! {
         <section class="ui-card rd-card" aria-label="Your topics">
             <header class="rd-heading"><h2>{ "Your topics" }</h2>{ totals(readiness) }</header>
-            { tiles(&readiness.topics, memory) }
+            { tiles(&readiness.topics, saved) }
             { rule() }
         </section>
     }
 }
 
-pub(super) fn tiles(topics: &[Topic], memory: &Memory) -> Html {
-    html! { <ul class="rd-topics">{ for topics.iter().map(|topic| html! { <li>{ tile(topic, memory) }</li> }) }</ul> }
+pub(super) fn tiles(topics: &[Topic], saved: &SavedProgress) -> Html {
+    html! { <ul class="rd-topics">{ for topics.iter().map(|topic| html! { <li>{ tile(topic, saved) }</li> }) }</ul> }
 }
 
-pub(super) fn tile(topic: &Topic, memory: &Memory) -> Html {
+pub(super) fn tile(topic: &Topic, saved: &SavedProgress) -> Html {
     let (class, glyph) = match topic.standing() {
         Standing::Solid => ("is-solid", Some("done")),
         Standing::Weak if topic.has_mistakes() => ("is-weak", Some("x")),
@@ -34,14 +34,14 @@ pub(super) fn tile(topic: &Topic, memory: &Memory) -> Html {
         <span class={classes!("rd-topic", class)}>
             <b>{ topic.name }</b>
             <span class="rd-standing">if let Some(name) = glyph { <Glyph {name} /> }{ standing(topic) }</span>
-            <span class="rd-counts">{ for counts(topic, memory).into_iter().map(|text| html! { <span>{ text }</span> }) }</span>
+            <span class="rd-counts">{ for counts(topic, saved).into_iter().map(|text| html! { <span>{ text }</span> }) }</span>
         </span>
     }
 }
 
 /// Returns what a tile shows below the topic's name, for a screen reader.
-pub(super) fn description(topic: &Topic, memory: &Memory) -> String {
-    format!("{}. {}", standing(topic), counts(topic, memory).join(", "))
+pub(super) fn description(topic: &Topic, saved: &SavedProgress) -> String {
+    format!("{}. {}", standing(topic), counts(topic, saved).join(", "))
 }
 
 pub(super) fn totals(readiness: &Readiness) -> Html {
@@ -67,7 +67,7 @@ fn standing(topic: &Topic) -> &'static str {
     }
 }
 
-fn counts(topic: &Topic, memory: &Memory) -> Vec<String> {
+fn counts(topic: &Topic, saved: &SavedProgress) -> Vec<String> {
     let mut counts = Vec::new();
     for (tally, name) in [(topic.marked, "Marked"), (topic.self_assessed, "Self-assessed")] {
         if tally.of > 0 {
@@ -77,7 +77,7 @@ fn counts(topic: &Topic, memory: &Memory) -> Vec<String> {
 
     if counts.is_empty() {
         let lessons = course_entries().iter().filter(|lesson| lesson.module == topic.name);
-        let done = lessons.clone().filter(|lesson| memory.has_passed(lesson.name)).count();
+        let done = lessons.clone().filter(|lesson| saved.has_passed(lesson.name)).count();
         counts.push(format!("{done} of {} lessons done", lessons.count()));
     }
     counts

@@ -6,7 +6,7 @@ use lab_lessons::{
     Inline, Lesson, Progress, StepKind, Variables, course_entries, glossary,
     glossary::Piece,
     step,
-    step::{Captions, Direction, Take},
+    step::{Captions, StepRun, StepSpec},
 };
 use yew::prelude::*;
 
@@ -58,25 +58,25 @@ impl Writer<'_> {
     fn directed_steps(&mut self) -> Result<Html, String> {
         let lesson = self.lesson;
         let last = lesson.steps.len() - 1;
-        let mut takes = Vec::new();
-        step::takes_up_to(lesson, last, &mut takes)?;
+        let mut runs = Vec::new();
+        step::runs_up_to(lesson, last, &mut runs)?;
         let mut sections = Vec::new();
         for (index, step) in lesson.steps[..last].iter().enumerate() {
             // A closing question is computed from the learner's cluster, so it has no fixed text.
             if matches!(step.kind, StepKind::Predict(_)) {
                 continue;
             }
-            let direction = step::of(step).ok_or("a step is not directed")?;
-            let take = match &direction.play {
+            let spec = step::of(step).ok_or("a step is not directed")?;
+            let run = match &spec.play {
                 Some(play) => {
                     let values = Vec::from_iter(play.knobs.iter().map(|knob| knob.solution.clone()));
-                    Rc::new(Take::of_try(lesson, index, &values)?)
+                    Rc::new(StepRun::of_try(lesson, index, &values)?)
                 }
-                None => takes.iter().rfind(|take| take.step <= index).ok_or("a step has no picture")?.clone(),
+                None => runs.iter().rfind(|run| run.step <= index).ok_or("a step has no picture")?.clone(),
             };
-            sections.push(self.step(index, direction, &take));
+            sections.push(self.step(index, spec, &run));
         }
-        let variables = takes.last().ok_or("no step has a picture")?.ending.progress.variables(lesson);
+        let variables = runs.last().ok_or("no step has a picture")?.ending.progress.variables(lesson);
         let closing = self.paragraphs(&Captions::of(lesson, last).key, &variables);
         let takeaway = self.paragraphs("takeaway", &variables);
         let simplified = self.paragraphs("simplified", &variables);
@@ -92,12 +92,12 @@ impl Writer<'_> {
         })
     }
 
-    fn step(&mut self, index: usize, direction: &Direction, take: &Take) -> Html {
+    fn step(&mut self, index: usize, spec: &StepSpec, run: &StepRun) -> Html {
         let lesson = self.lesson;
         let captions = Captions::of(lesson, index);
-        let is_borrowed = take.step != index;
-        let ending = &take.outcome.variables;
-        let premise = if is_borrowed { ending } else { &take.plan.opening.variables };
+        let is_borrowed = run.step != index;
+        let ending = &run.outcome.variables;
+        let premise = if is_borrowed { ending } else { &run.plan.opening.variables };
         let title = |key: &str, variables: &Variables| variables.fill(lesson.words.heading(key));
         let line = |label| lesson.words.label(&captions.key, label).map(|text| premise.fill(text));
         let text = self.paragraphs(&captions.key, premise);
@@ -122,7 +122,7 @@ impl Writer<'_> {
                 { text }
                 { scene.and_then(|scene| scene.code.as_ref()).map(snippet) }
                 if let Some(target) = line("target") { <p><b>{ "Target: " }</b>{ formatted(&target) }</p> }
-                if direction.is_prediction() { { prediction(&captions, direction, take) } }
+                if spec.is_prediction() { { prediction(&captions, spec, run) } }
                 if has_picture { { figure(&step) } }
                 if let Some(result) = result { <h3>{ formatted(&title(&after, ending)) }</h3>{ result } }
                 if let Some((label, text)) = aside { <details><summary>{ formatted(label) }</summary><p>{ formatted_with(text, &mut |spans| self.linked(spans)) }</p></details> }
@@ -182,19 +182,19 @@ impl Writer<'_> {
 }
 
 /// Renders a prediction. Each option opens to the verdict of the simulated run.
-fn prediction(captions: &Captions<'_>, direction: &Direction, take: &Take) -> Html {
-    let premise = &take.plan.opening.variables;
+fn prediction(captions: &Captions<'_>, spec: &StepSpec, run: &StepRun) -> Html {
+    let premise = &run.plan.opening.variables;
     let option = |(name, text): (String, String)| {
         let reply = captions.named("option", &name, premise).and_then(|mut fields| fields.pop()).unwrap_or_default();
-        let verdict = if take.outcome.holding.contains(&name) { "Correct. " } else { "Not quite. " };
+        let verdict = if run.outcome.holding.contains(&name) { "Correct. " } else { "Not quite. " };
         html! {
-            <details><summary>{ formatted(&text) }</summary><p><b>{ verdict }</b>{ formatted(&take.outcome.variables.fill_known_sentences(reply)) }</p></details>
+            <details><summary>{ formatted(&text) }</summary><p><b>{ verdict }</b>{ formatted(&run.outcome.variables.fill_known_sentences(reply)) }</p></details>
         }
     };
     html! {
         <div class="pl-question">
             <p><b>{ "Predict: " }{ formatted(&premise.fill(captions.line("question").unwrap_or_default())) }</b></p>
-            { for captions.options(direction, premise).into_iter().map(option) }
+            { for captions.options(spec, premise).into_iter().map(option) }
         </div>
     }
 }

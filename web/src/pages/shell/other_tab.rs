@@ -4,7 +4,7 @@
 use gloo::events::EventListener;
 use yew::prelude::*;
 
-use crate::state::memory;
+use crate::state::saved;
 
 #[derive(Properties, PartialEq)]
 pub struct OneTabProps {
@@ -23,8 +23,8 @@ pub fn OneTab(props: &OneTabProps) -> Html {
         let (address, back) = (address.clone(), set.clone());
         let listeners = [
             EventListener::new(&window, "focus", move |_| back.set(false)),
-            EventListener::new(&window, memory::CHANGED, move |event| {
-                if memory::has_moved(event, &address) {
+            EventListener::new(&window, saved::CHANGED, move |event| {
+                if saved::has_moved(event, &address) {
                     set.set(true);
                 }
             }),

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::{
     base::file,
-    state::memory::{Memory, use_memory},
+    state::saved::{SavedProgress, use_saved_progress},
 };
 
 /// The maximum size, in megabytes, of a file of saved course progress that can be imported. A browser's local storage holds
@@ -16,10 +16,10 @@ const NAME: &str = "kafka-lab-progress.json";
 
 #[component]
 pub fn Progress() -> Html {
-    let memory = use_memory();
+    let saved = use_saved_progress();
     let message = use_state(|| None::<String>);
     // A data URL contains the file, so nothing is sent to a server.
-    let address = format!("data:application/json;charset=utf-8,{}", js_sys::encode_uri_component(&memory.to_file()));
+    let address = format!("data:application/json;charset=utf-8,{}", js_sys::encode_uri_component(&saved.to_file()));
     let onchange = {
         let message = message.clone();
         Callback::from(move |event: Event| {
@@ -29,7 +29,7 @@ pub fn Progress() -> Html {
             spawn_local(async move {
                 let name = file.name();
                 let read = file::read(&file, MAX_MEGABYTES).await;
-                message.set(Some(match read.and_then(|text| Memory::import(&text)) {
+                message.set(Some(match read.and_then(|text| SavedProgress::import(&text)) {
                     Ok(says) => format!("Added. Your progress is now: {says}."),
                     Err(why) => format!("{name} was not imported: {why}. Nothing has changed."),
                 }));
@@ -38,15 +38,15 @@ pub fn Progress() -> Html {
             });
         })
     };
-    let kept = match Memory::persists() {
+    let kept = match SavedProgress::persists() {
         true => "Progress is stored only in this browser.",
         false => "This browser's storage is blocked or full: save it as a file before you leave this page.",
     };
     html! {
         <>
             <h2>{ "Your progress" }</h2>
-            <p class="small">{ format!("{}. {kept}", memory.summary()) }</p>
-            if !memory.unreadable.is_empty() {
+            <p class="small">{ format!("{}. {kept}", saved.summary()) }</p>
+            if !saved.unreadable.is_empty() {
                 <p class="small">{ "Some stored entries could not be read. The saved file lists them under \"unreadable\"." }</p>
             }
             <p class="files">

@@ -16,8 +16,8 @@ use crate::{
     base::icon::Glyph,
     state::{
         challenge::{self, Listing},
-        memory::{Memory, Status, use_memory},
         path::{self, Stop},
+        saved::{SavedProgress, Status, use_saved_progress},
     },
 };
 
@@ -35,16 +35,16 @@ pub(super) struct CourseProps {
 
 #[component]
 pub(super) fn CoursePage(props: &CourseProps) -> Html {
-    let (mut memory, heading) = (use_memory(), use_node_ref());
-    memory.path = Memory::load().path;
+    let (mut saved, heading) = (use_saved_progress(), use_node_ref());
+    saved.path = SavedProgress::load().path;
     let redraw = use_force_update();
     let opened = use_state_eq(|| None::<usize>);
     let named = course::path(&props.path);
     let own = course::path(OWN);
     let shown = named.or(own).or(course::path(CORE)).filter(|_| props.path != INDEX);
     // Unless the address names a path, the page continues the one that the learner follows.
-    let followed = named.or(memory.learning_path());
-    let next = path::next(&memory, followed);
+    let followed = named.or(saved.learning_path());
+    let next = path::next(&saved, followed);
     use_effect_with((props.path.clone(), followed, heading.clone()), |(_, _, heading)| show_top(heading));
     let with_chapters = shown.filter(|path| path.chapters().next().is_some());
     let is_next_in_chapter = with_chapters.is_some() && with_chapters == followed && next.is_some();
@@ -53,10 +53,10 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
     let choose = move |event: MouseEvent| {
         let links = "a[href^='#lesson='], a[href^='#challenge=']";
         let link = event.target_dyn_into::<Element>().and_then(|it| it.closest(links).ok()?);
-        named.filter(|_| link.is_some()).into_iter().for_each(|path| Memory::follow(Some(path.name)));
+        named.filter(|_| link.is_some()).into_iter().for_each(|path| SavedProgress::follow(Some(path.name)));
     };
     let follow = Callback::from(move |path: Option<&'static str>| {
-        Memory::follow(path);
+        SavedProgress::follow(path);
         redraw.force_update();
     });
     let body = match (with_chapters, shown) {
@@ -65,17 +65,17 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
                 let opened = opened.clone();
                 move |index: usize| opened.set(Some(index))
             });
-            chapters::chapters(path, next.filter(|_| is_next_in_chapter), *opened, &on_open, &memory)
+            chapters::chapters(path, next.filter(|_| is_next_in_chapter), *opened, &on_open, &saved)
         }
-        (None, Some(path)) => path_stops(path, next, &memory),
-        (None, None) => index(next, &memory),
+        (None, Some(path)) => path_stops(path, next, &saved),
+        (None, None) => index(next, &saved),
     };
     html! {
         <main class="ui-page co-page" onclick={choose}>
             <div class="co-head">
                 <h1 tabindex="-1" ref={heading}>{ shown.map_or("All lessons", |path| path.title) }</h1>
                 <p>{ shown.map(|path| path.summary).unwrap_or_default() }</p>
-                { standing(shown, &memory) }
+                { standing(shown, &saved) }
                 <SearchField />
             </div>
             if is_unknown {
@@ -83,11 +83,11 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
             }
             if !is_next_in_chapter {
                 <div class="co-following">
-                    { resume_card(next, followed, &memory) }
+                    { resume_card(next, followed, &saved) }
                     if named.or(own).is_none() { { follow_button(followed, &follow) } }
                 </div>
             }
-            if let Some(lesson) = followed.and_then(|path| path::unfinished_outside(&memory, path)) {
+            if let Some(lesson) = followed.and_then(|path| path::unfinished_outside(&saved, path)) {
                 <p class="co-unfinished">
                     { status_icon(Status::InProgress) }
                     <span>{ "Also in progress: " }<a href={lesson_address(lesson)}>{ lesson.title }</a></span>
@@ -100,11 +100,11 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
 }
 
 /// Renders how far the learner is on `path`, or the size of the whole course.
-fn standing(path: Option<&LearningPath>, memory: &Memory) -> Html {
+fn standing(path: Option<&LearningPath>, saved: &SavedProgress) -> Html {
     let Some(path) = path else {
         return html! { <small>{ format!("{} in {}", counted(course_entries().len(), "lesson"), counted(modules().count(), "module")) }</small> };
     };
-    let left = Vec::from_iter(path.entries().into_iter().filter(|lesson| !is_finished(memory.status(lesson))));
+    let left = Vec::from_iter(path.entries().into_iter().filter(|lesson| !is_finished(saved.status(lesson))));
     html! {
         <small>
             { format!("{} of {} done", path.lessons.len() - left.len(), counted(path.lessons.len(), "lesson")) }
@@ -145,15 +145,15 @@ fn other_paths(shown: &LearningPath) -> Html {
 }
 
 /// Renders every path, the link to the challenges, and every lesson with its key terms.
-fn index(next: Option<Stop>, memory: &Memory) -> Html {
+fn index(next: Option<Stop>, saved: &SavedProgress) -> Html {
     html! {
         <>
             <div class="co-section"><h2>{ "Learning paths" }</h2></div>
-            <ul class="co-grid co-paths" aria-label="Learning paths">{ for paths().iter().map(|path| path_card(path, memory)) }</ul>
-            { challenges_card(memory) }
+            <ul class="co-grid co-paths" aria-label="Learning paths">{ for paths().iter().map(|path| path_card(path, saved)) }</ul>
+            { challenges_card(saved) }
             <div class="co-section"><h2>{ "Lessons by module" }</h2>{ legend() }</div>
             <nav class="co-grid" aria-label="Lessons">
-                { for modules().enumerate().map(|(index, lessons)| module_card(index + 1, lessons, next, memory)) }
+                { for modules().enumerate().map(|(index, lessons)| module_card(index + 1, lessons, next, saved)) }
             </nav>
         </>
     }
@@ -164,10 +164,10 @@ fn modules() -> impl Iterator<Item = &'static [Entry]> {
     course_entries().chunk_by(|a, b| a.module == b.module)
 }
 
-fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory) -> Html {
+fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, saved: &SavedProgress) -> Html {
     let (label, steps) = match next {
         Some(Stop::Lesson(lesson)) => {
-            let (is_started, step) = (memory.status(lesson) == Status::InProgress, memory.resume_step(lesson));
+            let (is_started, step) = (saved.status(lesson) == Status::InProgress, saved.resume_step(lesson));
             let detail = match is_started {
                 true => format!("step {} of {}", step + 1, lesson.steps),
                 false => format!("{} min", lesson.minutes),
@@ -180,11 +180,11 @@ fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory)
         Some(Stop::Challenge(challenge)) => (format!("Challenge · about {} min", challenge.minutes), vec![None]),
         None => {
             let finished = |path: &LearningPath| format!("You have finished “{}”", path.title);
-            (path.map_or_else(|| progress(&Vec::from_iter(course_entries()), memory), finished), vec![Some("is-done")])
+            (path.map_or_else(|| progress(&Vec::from_iter(course_entries()), saved), finished), vec![Some("is-done")])
         }
     };
     let (title, action, href) = match next {
-        Some(stop) => (stop.title(), resume_label(path, memory), stop.address()),
+        Some(stop) => (stop.title(), resume_label(path, saved), stop.address()),
         None => ("Practise for an interview", "Practise", "#interview".into()),
     };
     html! {
@@ -196,8 +196,8 @@ fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory)
     }
 }
 
-fn resume_label(path: Option<&LearningPath>, memory: &Memory) -> &'static str {
-    let is_new = path::stops(path).iter().all(|stop| stop.status(memory) == Status::NotStarted);
+fn resume_label(path: Option<&LearningPath>, saved: &SavedProgress) -> &'static str {
+    let is_new = path::stops(path).iter().all(|stop| stop.status(saved) == Status::NotStarted);
     if is_new { "Start" } else { "Continue" }
 }
 
@@ -225,7 +225,7 @@ fn step_bar(classes: Vec<Option<&'static str>>) -> Html {
     html! { <div class="ui-steps" aria-hidden="true">{ for classes.into_iter().map(|class| html! { <i {class} /> }) }</div> }
 }
 
-fn path_card(path: &LearningPath, memory: &Memory) -> Html {
+fn path_card(path: &LearningPath, saved: &SavedProgress) -> Html {
     html! {
         <li>
             <a class="ui-card co-path" href={format!("#course={}", path.name)}>
@@ -234,15 +234,15 @@ fn path_card(path: &LearningPath, memory: &Memory) -> Html {
                     <div><h3>{ path.title }</h3><small>{ path_size(path) }</small></div>
                 </div>
                 <p>{ path.summary }</p>
-                { path_progress(path, memory) }
+                { path_progress(path, saved) }
             </a>
         </li>
     }
 }
 
 /// Renders a bar with one segment for each stop, which shows its status.
-fn status_bar(stops: &[Stop], memory: &Memory) -> Html {
-    let class = |stop: &Stop| match stop.status(memory) {
+fn status_bar(stops: &[Stop], saved: &SavedProgress) -> Html {
+    let class = |stop: &Stop| match stop.status(saved) {
         Status::Done => Some("is-done"),
         Status::TestedOut => Some("is-tested"),
         Status::InProgress => Some("is-current"),
@@ -251,40 +251,39 @@ fn status_bar(stops: &[Stop], memory: &Memory) -> Html {
     step_bar(stops.iter().map(class).collect())
 }
 
-fn path_progress(path: &LearningPath, memory: &Memory) -> Html {
-    let mut text = progress(&path.entries(), memory);
+fn path_progress(path: &LearningPath, saved: &SavedProgress) -> Html {
+    let mut text = progress(&path.entries(), saved);
     if let all @ 1.. = path.challenges().count() {
-        let solved = path.challenges().filter(|it| memory.challenges.contains(it.name)).count();
+        let solved = path.challenges().filter(|it| saved.challenges.contains(it.name)).count();
         text += &format!(" · {solved} of {all} solved");
     }
-    html! { <div class="co-path-foot">{ status_bar(&path::stops(Some(path)), memory) }<small>{ text }</small></div> }
+    html! { <div class="co-path-foot">{ status_bar(&path::stops(Some(path)), saved) }<small>{ text }</small></div> }
 }
 
 /// Renders a path's lessons, numbered, each with the challenges that follow it on the path.
-fn path_stops(path: &LearningPath, next: Option<Stop>, memory: &Memory) -> Html {
+fn path_stops(path: &LearningPath, next: Option<Stop>, saved: &SavedProgress) -> Html {
     let row = |lesson: &'static Entry| {
         let challenges = path.challenges().filter(|it| it.after == lesson.name);
-        let challenges =
-            challenges.filter_map(|it| Some(challenge_row(challenge::listing(it.name)?, Some(it), memory)));
-        html! { <li>{ lesson_row(lesson, next, memory) }{ for challenges }</li> }
+        let challenges = challenges.filter_map(|it| Some(challenge_row(challenge::listing(it.name)?, Some(it), saved)));
+        html! { <li>{ lesson_row(lesson, next, saved) }{ for challenges }</li> }
     };
     html! {
         <nav class="ui-card co-module co-sequence" aria-label="Lessons">
-            <div class="co-module-head">{ legend() }{ path_progress(path, memory) }</div>
+            <div class="co-module-head">{ legend() }{ path_progress(path, saved) }</div>
             <ol>{ for path.entries().into_iter().map(row) }</ol>
         </nav>
     }
 }
 
 /// Renders a module's lessons, each with its challenges.
-fn module_card(number: usize, all: &'static [Entry], next: Option<Stop>, memory: &Memory) -> Html {
+fn module_card(number: usize, all: &'static [Entry], next: Option<Stop>, saved: &SavedProgress) -> Html {
     let name = all[0].module;
     let lessons = Vec::from_iter(all);
-    let is_started = lessons.iter().any(|lesson| memory.status(lesson) != Status::NotStarted);
-    let summary = if is_started { progress(&lessons, memory) } else { duration(minutes(&lessons)) };
+    let is_started = lessons.iter().any(|lesson| saved.status(lesson) != Status::NotStarted);
+    let summary = if is_started { progress(&lessons, saved) } else { duration(minutes(&lessons)) };
     let row = |lesson: &'static Entry| {
         let challenges = challenge::after_lesson(lesson.name);
-        html! { <li>{ lesson_row(lesson, next, memory) }{ for challenges.map(|it| challenge_row(it, None, memory)) }</li> }
+        html! { <li>{ lesson_row(lesson, next, saved) }{ for challenges.map(|it| challenge_row(it, None, saved)) }</li> }
     };
     html! {
         <section class="ui-card co-module">
@@ -294,8 +293,8 @@ fn module_card(number: usize, all: &'static [Entry], next: Option<Stop>, memory:
     }
 }
 
-fn lesson_row(lesson: &'static Entry, next: Option<Stop>, memory: &Memory) -> Html {
-    let status = memory.status(lesson);
+fn lesson_row(lesson: &'static Entry, next: Option<Stop>, saved: &SavedProgress) -> Html {
+    let status = saved.status(lesson);
     let subtitle = match (lesson.boss, status) {
         (true, Status::Done) => "Solved".into(),
         (true, _) => "An incident to diagnose and fix".into(),
@@ -314,8 +313,8 @@ fn lesson_row(lesson: &'static Entry, next: Option<Stop>, memory: &Memory) -> Ht
 }
 
 /// Renders a link to a challenge. On a path, it also says how long the challenge takes and where it is solved.
-fn challenge_row(listing: &Listing, on_path: Option<&PathChallenge>, memory: &Memory) -> Html {
-    let is_solved = memory.challenges.contains(&listing.name);
+fn challenge_row(listing: &Listing, on_path: Option<&PathChallenge>, saved: &SavedProgress) -> Html {
+    let is_solved = saved.challenges.contains(&listing.name);
     html! {
         <a class="co-challenge" href={listing.address()}>
             if is_solved { { status_icon(Status::Done) } } else { <Glyph name="app" class="co-state" /> }
@@ -333,9 +332,9 @@ fn challenge_detail(on_path: &PathChallenge) -> String {
     format!("About {} min, {}", on_path.minutes, if is_in_browser { "in the browser" } else { "on your machine" })
 }
 
-fn challenges_card(memory: &Memory) -> Html {
+fn challenges_card(saved: &SavedProgress) -> Html {
     let all = challenge::listings();
-    let solved = all.iter().filter(|listing| memory.challenges.contains(&listing.name)).count();
+    let solved = all.iter().filter(|listing| saved.challenges.contains(&listing.name)).count();
     html! {
         <a class="ui-card co-path co-challenges" href="#challenges">
             <span class="ui-badge"><Glyph name="app" /></span>
@@ -394,8 +393,8 @@ fn duration(minutes: u32) -> String {
     }
 }
 
-fn progress(lessons: &[&Entry], memory: &Memory) -> String {
-    let count = |status| lessons.iter().filter(|lesson| memory.status(lesson) == status).count();
+fn progress(lessons: &[&Entry], saved: &SavedProgress) -> String {
+    let count = |status| lessons.iter().filter(|lesson| saved.status(lesson) == status).count();
     match (count(Status::Done), count(Status::TestedOut)) {
         (done, 0) => format!("{done} of {} done", lessons.len()),
         (done, tested_out) => format!("{done} done, {tested_out} tested out"),

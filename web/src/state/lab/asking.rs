@@ -1,7 +1,7 @@
 //! The life cycle of every marked question: it is posed, locked in, played, judged and recorded.
 //!
 //! Its sources differ only in how they pose it and in what plays its outcome: `question.rs` (lessons and interviews),
-//! `directed/prediction.rs`, `quiz.rs` and `mystery.rs`.
+//! `directed/prediction.rs`, `quiz.rs` and `hidden_fault.rs`.
 
 use gloo::timers::callback::Timeout;
 use lab_common::id::{NodeId, TopicPartition};
@@ -19,7 +19,7 @@ use super::{
 };
 use crate::state::{
     backend::{Backend, StandInNote},
-    memory::{Answer, HIDDEN_FAULT, Memory, Origin, Scoring},
+    saved::{Answer, HIDDEN_FAULT, Origin, SavedProgress, Scoring},
     typed,
 };
 
@@ -182,7 +182,7 @@ impl ActiveQuestion {
     pub(super) fn record(&mut self) {
         let has_key = self.question.as_ref().is_ok_and(|it| it.options.iter().any(|option| option.right));
         if has_key && self.is_answered() {
-            self.note.take().into_iter().for_each(Memory::answered);
+            self.note.take().into_iter().for_each(SavedProgress::answered);
         }
     }
 }
@@ -204,7 +204,7 @@ impl State {
             return quiz.question_mut();
         }
         let course = self.course.as_mut()?;
-        course.director.as_mut().and_then(|it| it.prediction.as_mut()).or(course.active.as_mut())
+        course.step_player.as_mut().and_then(|it| it.prediction.as_mut()).or(course.active.as_mut())
     }
 
     fn lock_in(&mut self) -> Result<(), String> {

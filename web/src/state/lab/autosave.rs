@@ -3,7 +3,7 @@
 use lab_runtime::machine::Time;
 
 use super::time::Playback;
-use crate::state::{backend::Backend, memory::run};
+use crate::state::{backend::Backend, saved::run};
 
 /// During playback, the minimum simulated time between two saves.
 const INTERVAL_MS: u64 = 1000;

@@ -8,7 +8,7 @@ use super::{Lab, State, course::Course, run_until::RunTarget};
 use crate::state::{
     backend::{Backend, Session, Sim},
     embedding::{Clip, Content},
-    memory::SavedPosition,
+    saved::SavedPosition,
     settings::less_motion,
 };
 
@@ -23,7 +23,7 @@ pub(crate) type Span = (Time, Time);
 impl State {
     /// Limits a clip's motion to the partitions that can be its subject: `open`, and those whose leader changes. Its
     /// film is made before any picture has reported a focus.
-    fn limit_film(&mut self, open: &TopicPartition, (start, end): Span) {
+    fn limit_motion(&mut self, open: &TopicPartition, (start, end): Span) {
         let now = self.backend.now();
         self.backend.run_until(end.max(now));
 
@@ -34,7 +34,8 @@ impl State {
             }
             _ => None,
         });
-        self.timeline.player.playhead.film.borrow_mut().focus.partitions = Some(moved.chain([open]).cloned().collect());
+        self.timeline.player.playhead.scheduler.borrow_mut().focus.partitions =
+            Some(moved.chain([open]).cloned().collect());
         self.backend.seek(now);
     }
 }
@@ -91,7 +92,7 @@ impl Lab {
         let lab = Self::new(Backend::Sim(Box::new(sim)));
         let is_reached = lab.read(|state| start <= state.backend.head());
         if let Some(partition) = clip.partition.as_ref().filter(|_| clip.scene.is_none()) {
-            lab.0.state.borrow_mut().limit_film(partition, (start, end));
+            lab.0.state.borrow_mut().limit_motion(partition, (start, end));
         }
         lab.0.state.borrow_mut().preview(end);
         lab.seek_in_clip(start);
@@ -111,13 +112,13 @@ impl Lab {
 
     /// Pauses the clip at the screen time `screen` of its film.
     pub(crate) fn scrub_in_clip(&self, screen: f64) {
-        let to = self.read(|state| state.timeline.player.playhead.clone()).film.borrow().clock().time(screen);
+        let to = self.read(|state| state.timeline.player.playhead.clone()).scheduler.borrow().clock().time(screen);
         if self.read(|state| to < state.backend.head()) { self.scrub(screen) } else { self.seek_in_clip(to) }
     }
 
     /// Pauses the clip at the time `to`.
     pub(crate) fn seek_in_clip(&self, to: Time) {
-        if self.read(|state| state.course.as_ref().is_some_and(Course::has_take)) {
+        if self.read(|state| state.course.as_ref().is_some_and(Course::has_step_run)) {
             return self.seek_in_step(to);
         }
         self.play(false);

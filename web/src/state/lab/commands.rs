@@ -181,7 +181,7 @@ impl Lab {
             // Pause so that the learner can read the step first.
             state.playback.pause();
             course.go_to_step(&mut state.backend, step)?;
-            if course.has_take() {
+            if course.has_step_run() {
                 state.timeline.note_other_cluster(&state.backend);
             }
             Ok(())
@@ -314,7 +314,7 @@ impl Lab {
 
     /// Jumps to the end of the outcome that is being played.
     pub(crate) fn skip_demonstration(&self) {
-        if self.read(|state| state.course.as_ref().is_some_and(Course::is_showing_take)) {
+        if self.read(|state| state.course.as_ref().is_some_and(Course::is_showing_step_run)) {
             return self.scrub_step(1.0);
         }
         self.change(|state| {

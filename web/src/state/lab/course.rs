@@ -13,15 +13,15 @@ use lab_sim::goal::{Evidence, Learner, ProcessingAnomaly};
 use super::{
     asking::{ActiveQuestion, Phase},
     demonstration::Demonstration,
-    directed::{DirectedView, Director},
+    directed::{DirectedView, StepPlayer},
     moves::Moves,
     question::Offered,
     steps::{StepView, Stepper},
 };
 use crate::state::{
     backend::{Backend, Session, Sim},
-    memory::{LessonProgress, Memory, SavedPosition},
     path,
+    saved::{LessonProgress, SavedPosition, SavedProgress},
 };
 
 /// A lesson and the learner's progress in it. Its steps are run in `steps.rs`, and its questions in `question.rs`.
@@ -59,7 +59,7 @@ pub struct Course {
     pub(super) demonstration: Option<Demonstration>,
     alert: Option<Rc<AlertTest>>,
     /// The state of a directed lesson. An interview uses only its questions and lines, and so has none.
-    pub(super) director: Option<Director>,
+    pub(super) step_player: Option<StepPlayer>,
 }
 
 /// The alert rule that the learner tested last, with its outcome in each trial or the reason why it is invalid.
@@ -132,7 +132,7 @@ impl Course {
         course.moves.count = left.moves.or(backend.action_count()).unwrap_or_default();
         left.queued_lines.into_iter().for_each(|count| course.resume_lines(count));
         course.left = left;
-        course.director = step::is_directed(&course.lesson).then(Director::default);
+        course.step_player = step::is_directed(&course.lesson).then(StepPlayer::default);
         // Catch up on events first, because a question is about the cluster's current state.
         course.observe_own_run(backend, &backend.view());
         course.predict(backend);
@@ -143,13 +143,13 @@ impl Course {
     /// Opens a directed `lesson` in the simulator, at the step of the position `left`. The steps decide the cluster's
     /// state, so this works for a position that any release has saved.
     pub(super) fn of_directed(lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
-        let mut director = Director::default();
-        director.stored_tries.clone_from(&left.tries);
-        step::takes_up_to(&lesson, 0, &mut director.takes)?;
-        let first = director.takes.first().ok_or("its first step has no picture")?.clone();
+        let mut step_player = StepPlayer::default();
+        step_player.stored_tries.clone_from(&left.tries);
+        step::runs_up_to(&lesson, 0, &mut step_player.runs)?;
+        let first = step_player.runs.first().ok_or("its first step has no picture")?.clone();
         let mut backend = Backend::Sim(Box::new(Sim::beginning_with(&first.premise.world, &first.premise.world)));
         let mut course = Self::about(Rc::new(lesson), first.premise.progress.clone(), (*first.begin).clone(), &backend);
-        course.director = Some(director);
+        course.step_player = Some(step_player);
         course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
@@ -181,7 +181,7 @@ impl Course {
 
     pub(super) fn about(lesson: Rc<Lesson>, progress: Progress, begin: ClusterView, backend: &Backend) -> Self {
         Self {
-            familiar_terms: path::familiar_terms(&Memory::load(), &lesson.name).into(),
+            familiar_terms: path::familiar_terms(&SavedProgress::load(), &lesson.name).into(),
             lesson,
             progress,
             active: None,
@@ -199,14 +199,14 @@ impl Course {
             moves: Moves::default(),
             demonstration: None,
             alert: None,
-            director: None,
+            step_player: None,
         }
     }
 
     /// Returns the run that the learner left before this lesson had directed steps, unless nothing was done in it. The
     /// steps cannot continue that run, and the next save replaces it.
     pub(super) fn replaced_run(&self) -> Option<&str> {
-        let is_replaced = self.director.is_some() && !self.left.is_directed;
+        let is_replaced = self.step_player.is_some() && !self.left.is_directed;
         let session = Session::from_link(&self.left.session).ok().filter(|_| is_replaced)?;
         (!session.actions.is_empty()).then_some(self.left.session.as_str())
     }
@@ -228,8 +228,8 @@ impl Course {
             step_start_us: self.stepper.starts.get(&self.progress.step).map(|start| start.0),
             queued_lines: self.queued_lines(),
             moves: Some(self.moves.count).filter(|count| *count > 0),
-            is_directed: self.director.is_some(),
-            tries: self.director.as_ref().map(|it| it.stored_tries.clone()).unwrap_or_default(),
+            is_directed: self.step_player.is_some(),
+            tries: self.step_player.as_ref().map(|it| it.stored_tries.clone()).unwrap_or_default(),
             stepped: learner.stepped,
             answers: learner.answers.clone(),
             passed: self.progress.passed,
@@ -325,12 +325,12 @@ impl Course {
     /// Saves the lesson's progress to storage.
     fn save_progress(&mut self) {
         // A directed lesson's steps meet its goals by themselves, so it is done only when its summary is reached.
-        let is_finished = self.director.is_none() || self.progress.step + 1 == self.lesson.steps.len();
+        let is_finished = self.step_player.is_none() || self.progress.step + 1 == self.lesson.steps.len();
         let passed = self.progress.passed && is_finished;
         let taken = LessonProgress { step: self.progress.step, passed, is_only_solved: passed && self.lesson.boss };
         if self.remembered != Some(taken) {
             self.remembered = Some(taken);
-            Memory::lesson(&self.lesson.name, taken);
+            SavedProgress::lesson(&self.lesson.name, taken);
         }
     }
 
@@ -447,7 +447,7 @@ impl Course {
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
             about: self.demonstrated_partition().or_else(|| progress.about(lesson)),
             variables,
-            showing: self.back_to.is_some() || self.is_showing_take(),
+            showing: self.back_to.is_some() || self.is_showing_step_run(),
             alert: self.alert.clone(),
             directed: self.directed_view().map(Rc::new),
         }

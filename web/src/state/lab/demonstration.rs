@@ -4,7 +4,7 @@ use lab_common::id::TopicPartition;
 use lab_lessons::{
     Change, Changes, Inline, Part, interview, markdown,
     quiz::Reveal,
-    step::{Take, picture::Tone},
+    step::{StepRun, picture::Tone},
 };
 use lab_runtime::{machine::Time, view::ClusterView};
 
@@ -71,10 +71,10 @@ impl Demonstration {
         true
     }
 
-    pub(super) fn of_take(take: &Take, about: Option<TopicPartition>) -> Self {
-        let mut changes = Changes::since(take.starts_at(), about);
-        changes.observe(take.ending.world.events_since(take.premise.progress.evidence.seen() as usize));
-        Self { from: take.starts_at(), to: take.ends_at(), changes, is_over: false }
+    pub(super) fn of_step_run(run: &StepRun, about: Option<TopicPartition>) -> Self {
+        let mut changes = Changes::since(run.starts_at(), about);
+        changes.observe(run.ending.world.events_since(run.premise.progress.evidence.seen() as usize));
+        Self { from: run.starts_at(), to: run.ends_at(), changes, is_over: false }
     }
 }
 
@@ -150,7 +150,7 @@ impl Course {
     }
 
     pub(super) fn follow_demonstration(&mut self, view: &ClusterView) {
-        let is_moving = self.is_showing_take() && self.is_in_reel();
+        let is_moving = self.is_showing_step_run() && self.has_motion_left();
         let (Some(it), Some(active)) = (&mut self.demonstration, &mut self.active) else { return };
         let has_advanced = it.follow(active, view, is_moving);
         for change in active.watch.iter_mut().filter(|_| has_advanced).flat_map(|watch| &mut watch.changes) {

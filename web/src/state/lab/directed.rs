@@ -1,4 +1,4 @@
-//! The steps of a directed lesson. In the simulator each step is a [`Take`], which replaces the cluster when the step
+//! The steps of a directed lesson. In the simulator each step is a [`StepRun`], which replaces the cluster when the step
 //! opens, so nothing that the learner did before can spoil it. On a live cluster, `steps.rs` runs the lines instead.
 
 mod closing;
@@ -12,7 +12,7 @@ use std::{cell::OnceCell, rc::Rc};
 use lab_common::sorted::SortedMap;
 use lab_lessons::{
     Lesson, StepKind, Variables, step,
-    step::{Direction, Opening, Outcome, Plan, Surroundings, Take, picture::Picture, reel::Reel},
+    step::{Opening, Outcome, Plan, StepRun, StepSpec, Surroundings, picture::Picture, scheduler::StepScheduler},
 };
 use lab_runtime::{machine::Time, view::Action};
 use lab_sim::goal::Value;
@@ -27,9 +27,9 @@ use super::{
 use crate::state::backend::{Backend, Sim};
 
 #[derive(Default)]
-pub(super) struct Director {
+pub(super) struct StepPlayer {
     /// The steps that have been simulated on the learner's own cluster, in order.
-    pub(super) takes: Vec<Rc<Take>>,
+    pub(super) runs: Vec<Rc<StepRun>>,
     shown: Option<Shown>,
     pub(super) prediction: Option<ActiveQuestion>,
     /// The knobs and tries of each free step, by its index.
@@ -42,18 +42,18 @@ pub(super) struct Director {
     pub(super) performed: Vec<Action>,
 }
 
-/// The take on screen.
+/// The run on screen.
 struct Shown {
-    take: Rc<Take>,
+    run: Rc<StepRun>,
     phase: StepPhase,
-    /// The plan that is drawn instead of the take's until a prediction starts.
+    /// The plan that is drawn instead of the run's until a prediction starts.
     undecided: Option<Plan>,
     premise: Rc<Picture>,
     ending: Rc<Picture>,
-    /// Whether an action has made the cluster leave the take, through Inspect or `window.lab`.
+    /// Whether an action has made the cluster leave the run, through Inspect or `window.lab`.
     is_altered: bool,
-    /// The take's motion, which is computed when it is first needed.
-    reel: OnceCell<Reel>,
+    /// The run's motion, which is computed when it is first needed.
+    scheduler: OnceCell<StepScheduler>,
     /// The screen time in that reel. Without one, the picture shows the cluster exactly as it is.
     screen: Option<f64>,
 }
@@ -93,170 +93,170 @@ impl Course {
     /// Creates a course that only plays the step with the index `step`, and saves no progress. A free step plays its
     /// solution.
     pub(super) fn playing(lesson: Lesson, step: usize) -> Result<(Backend, Self), String> {
-        let mut director = Director::default();
-        let take = match step::of(&lesson.steps[step]).and_then(|direction| direction.play.as_ref()) {
+        let mut step_player = StepPlayer::default();
+        let run = match step::of(&lesson.steps[step]).and_then(|spec| spec.play.as_ref()) {
             Some(play) => {
                 let solution: Vec<Value> = play.knobs.iter().map(|knob| knob.solution.clone()).collect();
-                Rc::new(Take::of_try(&lesson, step, &solution)?)
+                Rc::new(StepRun::of_try(&lesson, step, &solution)?)
             }
             None => {
-                step::takes_up_to(&lesson, step, &mut director.takes)?;
-                director.takes.last().ok_or("the step has no picture")?.clone()
+                step::runs_up_to(&lesson, step, &mut step_player.runs)?;
+                step_player.runs.last().ok_or("the step has no picture")?.clone()
             }
         };
-        let mut backend = Backend::Sim(Box::new(Sim::beginning_with(&take.premise.world, &take.premise.world)));
-        let mut course = Self::about(Rc::new(lesson), take.premise.progress.clone(), (*take.begin).clone(), &backend);
-        course.director = Some(director);
-        // A step without a condition is complete from its start, which must not pause its take.
+        let mut backend = Backend::Sim(Box::new(Sim::beginning_with(&run.premise.world, &run.premise.world)));
+        let mut course = Self::about(Rc::new(lesson), run.premise.progress.clone(), (*run.begin).clone(), &backend);
+        course.step_player = Some(step_player);
+        // A step without a condition is complete from its start, which must not pause its run.
         if course.kind() != Some(&StepKind::Observe) {
             course.stepper.complete(step);
         }
-        course.show(&mut backend, take, StepPhase::Started);
-        course.start_take(&mut backend);
+        course.show(&mut backend, run, StepPhase::Started);
+        course.start_step_run(&mut backend);
         Ok((backend, course))
     }
 
-    fn direction(&self) -> Option<&Direction> {
-        self.director.as_ref().and(step::of(self.lesson.steps.get(self.progress.step)?))
+    fn spec(&self) -> Option<&StepSpec> {
+        self.step_player.as_ref().and(step::of(self.lesson.steps.get(self.progress.step)?))
     }
 
     fn shown(&self) -> Option<&Shown> {
-        self.director.as_ref()?.shown.as_ref()
+        self.step_player.as_ref()?.shown.as_ref()
     }
 
-    /// Whether the cluster on screen is a take's.
-    pub(super) fn has_take(&self) -> bool {
+    /// Whether the cluster on screen is a run's.
+    pub(super) fn has_step_run(&self) -> bool {
         self.shown().is_some()
     }
 
-    /// Returns the times of the premise and the ending of the take on screen.
+    /// Returns the times of the premise and the ending of the run on screen.
     pub(super) fn span(&self) -> Option<(Time, Time)> {
-        self.shown().map(|shown| (shown.take.starts_at(), shown.take.ends_at()))
+        self.shown().map(|shown| (shown.run.starts_at(), shown.run.ends_at()))
     }
 
     /// Whether the step may start, which a prediction may only once it is locked in.
     fn may_start(&self) -> bool {
-        let prediction = self.director.as_ref().and_then(|director| director.prediction.as_ref());
-        self.direction()
-            .is_some_and(|direction| !direction.is_prediction() || prediction.is_some_and(|it| !it.is_open()))
+        let prediction = self.step_player.as_ref().and_then(|step_player| step_player.prediction.as_ref());
+        self.spec().is_some_and(|spec| !spec.is_prediction() || prediction.is_some_and(|it| !it.is_open()))
     }
 
     /// Opens the current step. `left_at` is the time at which the learner left it on an earlier visit.
     pub(super) fn direct(&mut self, backend: &mut Backend, left_at: Option<Time>) -> Result<(), String> {
         let step = self.progress.step;
         let lesson = self.lesson.clone();
-        self.director.iter_mut().for_each(Director::close_prediction);
-        let (Some(director), Some(direction)) = (&mut self.director, step::of(&lesson.steps[step])) else {
+        self.step_player.iter_mut().for_each(StepPlayer::close_prediction);
+        let (Some(step_player), Some(spec)) = (&mut self.step_player, step::of(&lesson.steps[step])) else {
             return Ok(());
         };
         if backend.world().is_none() {
             return Ok(());
         }
-        if direction.play.is_some() {
-            let free = director.free_step(&lesson, step);
+        if spec.play.is_some() {
+            let free = step_player.free_step(&lesson, step);
             let phase = if free.is_tried() { StepPhase::Done } else { StepPhase::Ready };
-            let take = Take::of_try(&lesson, step, &free.knobs)?;
-            self.show(backend, Rc::new(take), phase);
+            let run = StepRun::of_try(&lesson, step, &free.knobs)?;
+            self.show(backend, Rc::new(run), phase);
             return Ok(());
         }
         if step + 1 == lesson.steps.len() {
-            (0..step).for_each(|earlier| _ = director.free_step(&lesson, earlier));
+            (0..step).for_each(|earlier| _ = step_player.free_step(&lesson, earlier));
         }
 
-        step::takes_up_to(&lesson, step, &mut director.takes)?;
-        let take = director.takes.iter().rfind(|take| take.step <= step).ok_or("the step has no picture")?.clone();
-        let take = Take::before_question(&lesson, step, &director.takes).unwrap_or(take);
-        let has_played = !self.is_step_open() || left_at == Some(take.ends_at());
-        let is_over = has_played || take.step < step || take.starts_at() == take.ends_at();
-        self.show(backend, take, if is_over { StepPhase::Done } else { StepPhase::Ready });
+        step::runs_up_to(&lesson, step, &mut step_player.runs)?;
+        let run = step_player.runs.iter().rfind(|run| run.step <= step).ok_or("the step has no picture")?.clone();
+        let run = StepRun::before_question(&lesson, step, &step_player.runs).unwrap_or(run);
+        let has_played = !self.is_step_open() || left_at == Some(run.ends_at());
+        let is_over = has_played || run.step < step || run.starts_at() == run.ends_at();
+        self.show(backend, run, if is_over { StepPhase::Done } else { StepPhase::Ready });
         Ok(())
     }
 
-    /// Replaces the cluster with that of `take`, at its ending if the `phase` is done and otherwise at its premise.
-    fn show(&mut self, backend: &mut Backend, take: Rc<Take>, phase: StepPhase) {
-        let performed = if phase == StepPhase::Ready { &take.premise } else { &take.ending };
-        *backend = Backend::Sim(Box::new(Sim::beginning_with(&take.premise.world, &performed.world)));
-        let moment = if phase == StepPhase::Done { &take.ending } else { &take.premise };
+    /// Replaces the cluster with that of `run`, at its ending if the `phase` is done and otherwise at its premise.
+    fn show(&mut self, backend: &mut Backend, run: Rc<StepRun>, phase: StepPhase) {
+        let performed = if phase == StepPhase::Ready { &run.premise } else { &run.ending };
+        *backend = Backend::Sim(Box::new(Sim::beginning_with(&run.premise.world, &performed.world)));
+        let moment = if phase == StepPhase::Done { &run.ending } else { &run.premise };
         backend.seek(moment.world.now());
-        self.replace_run(&take.begin, &moment.progress);
+        self.replace_run(&run.begin, &moment.progress);
 
         // A question and its result share one layout, which has room for both.
-        let waiting = self.direction().is_some_and(Direction::is_prediction).then(|| take.waiting_plan(&self.lesson));
-        let premise = Rc::new(waiting.as_ref().unwrap_or(&take.plan).draw(&self.lesson, &take.premise.progress, false));
-        let ending = Rc::new(take.plan.draw(&self.lesson, &take.ending.progress, true));
+        let waiting = self.spec().is_some_and(StepSpec::is_prediction).then(|| run.waiting_plan(&self.lesson));
+        let premise = Rc::new(waiting.as_ref().unwrap_or(&run.plan).draw(&self.lesson, &run.premise.progress, false));
+        let ending = Rc::new(run.plan.draw(&self.lesson, &run.ending.progress, true));
         let undecided = waiting.filter(|_| phase == StepPhase::Ready);
 
-        if let Some(director) = &mut self.director {
-            let before = director.shown.take().filter(|shown| Rc::ptr_eq(&shown.take, &take));
-            let reel = before.map(|shown| shown.reel).unwrap_or_default();
-            director.shown =
-                Some(Shown { take, phase, undecided, premise, ending, is_altered: false, reel, screen: None });
+        if let Some(step_player) = &mut self.step_player {
+            let before = step_player.shown.take().filter(|shown| Rc::ptr_eq(&shown.run, &run));
+            let scheduler = before.map(|shown| shown.scheduler).unwrap_or_default();
+            step_player.shown =
+                Some(Shown { run, phase, undecided, premise, ending, is_altered: false, scheduler, screen: None });
         }
     }
 
     pub(super) fn note_alteration(&mut self) {
-        if let Some(shown) = self.director.as_mut().and_then(|it| it.shown.as_mut()).filter(|_| self.back_to.is_none())
+        if let Some(shown) =
+            self.step_player.as_mut().and_then(|it| it.shown.as_mut()).filter(|_| self.back_to.is_none())
         {
             shown.is_altered = true;
         }
     }
 
-    /// Notes that the step has ended, or that the cluster has left its take.
-    pub(super) fn follow_direction(&mut self, backend: &Backend) {
+    /// Notes that the step has ended, or that the cluster has left its run.
+    pub(super) fn follow_step(&mut self, backend: &Backend) {
         let step = self.progress.step;
         if backend.world().is_none() {
             return self.follow_live_step(backend.now());
         }
-        let Some(director) = self.director.as_mut().filter(|_| self.back_to.is_none()) else { return };
-        let Some(shown) = &mut director.shown else { return };
+        let Some(step_player) = self.step_player.as_mut().filter(|_| self.back_to.is_none()) else { return };
+        let Some(shown) = &mut step_player.shown else { return };
         shown.is_altered |= current(backend) != 0;
         shown.follow(backend.now());
 
-        let is_at_end = !shown.is_altered && shown.screen.is_none() && backend.now() >= shown.take.ends_at();
+        let is_at_end = !shown.is_altered && shown.screen.is_none() && backend.now() >= shown.run.ends_at();
         let has_ended = shown.phase == StepPhase::Started && is_at_end;
         if has_ended {
             shown.phase = StepPhase::Done;
         }
-        if shown.phase == StepPhase::Done && shown.take.step == step {
+        if shown.phase == StepPhase::Done && shown.run.step == step {
             self.stepper.complete(step);
         }
         if has_ended {
-            director.note_try(&self.lesson);
+            step_player.note_try(&self.lesson);
         }
     }
 
     pub(super) fn directed_view(&self) -> Option<DirectedView> {
         // A step that highlights a part of the scene, such as the schema editor, shows that scene.
-        let has_tool = !self.scene_step().highlight.is_empty() && !self.direction().is_some_and(Direction::has_subject);
-        let has_scene = self.back_to.is_some() || has_tool && !self.is_showing_take();
-        let director = self.director.as_ref().filter(|_| !has_scene)?;
-        let mut view = match &director.shown {
-            Some(shown) => self.take_view(shown),
-            None => self.live_view(director)?,
+        let has_tool = !self.scene_step().highlight.is_empty() && !self.spec().is_some_and(StepSpec::has_subject);
+        let has_scene = self.back_to.is_some() || has_tool && !self.is_showing_step_run();
+        let step_player = self.step_player.as_ref().filter(|_| !has_scene)?;
+        let mut view = match &step_player.shown {
+            Some(shown) => self.step_run_view(shown),
+            None => self.live_view(step_player)?,
         };
         // The text of a step that borrows a picture must agree with that picture's ending.
         if let Some(outcome) = view.outcome.as_ref().filter(|_| view.is_borrowed) {
             view.variables = outcome.variables.clone();
         }
-        view.prediction.clone_from(&director.prediction);
-        if let Some(FreeStep { knobs, tries }) = director.free.get(&self.progress.step) {
+        view.prediction.clone_from(&step_player.prediction);
+        if let Some(FreeStep { knobs, tries }) = step_player.free.get(&self.progress.step) {
             view.knobs.clone_from(knobs);
             view.tries.clone_from(tries);
         }
         if self.progress.step + 1 == self.lesson.steps.len() {
-            let tries = director.free.values().flat_map(|free| &free.tries);
+            let tries = step_player.free.values().flat_map(|free| &free.tries);
             view.success = tries.rev().find(|it| it.outcome.is_target_met).cloned();
         }
         Some(view)
     }
 
-    fn take_view(&self, shown: &Shown) -> DirectedView {
+    fn step_run_view(&self, shown: &Shown) -> DirectedView {
         let lesson = &self.lesson;
-        let take = &shown.take;
+        let run = &shown.run;
         let view = if shown.is_altered {
-            let plan = Plan::new(lesson, Opening::at(lesson, &take.premise.progress), &self.progress);
+            let plan = Plan::new(lesson, Opening::at(lesson, &run.premise.progress), &self.progress);
             let mut picture = plan.draw(lesson, &self.progress, true);
-            // The callouts describe the take.
+            // The callouts describe the run.
             picture.rows.iter_mut().for_each(|row| row.notes.clear());
             DirectedView::of(picture, shown.phase, &plan, self)
         } else {
@@ -264,10 +264,10 @@ impl Course {
         };
         DirectedView {
             extremes: [shown.premise.clone(), shown.ending.clone()],
-            is_borrowed: take.step != self.progress.step,
+            is_borrowed: run.step != self.progress.step,
             is_altered: shown.is_altered,
-            outcome: (shown.phase == StepPhase::Done).then(|| take.outcome.clone()),
-            span: Some((take.starts_at(), shown.plan().ends_at)),
+            outcome: (shown.phase == StepPhase::Done).then(|| run.outcome.clone()),
+            span: Some((run.starts_at(), shown.plan().ends_at)),
             ..view
         }
     }
@@ -275,7 +275,7 @@ impl Course {
 
 impl Shown {
     fn plan(&self) -> &Plan {
-        self.undecided.as_ref().unwrap_or(&self.take.plan)
+        self.undecided.as_ref().unwrap_or(&self.run.plan)
     }
 }
 
@@ -329,12 +329,12 @@ impl Lab {
         if self.is_live() {
             return self.run_step();
         }
-        self.try_change(|state| state.redirect(|course, backend| Ok(course.start_take(backend))));
+        self.try_change(|state| state.redirect(|course, backend| Ok(course.start_step_run(backend))));
     }
 
     /// Plays the outcome of the question on screen.
     pub fn show_me(&self) {
-        self.try_change(|state| match state.course.as_ref().is_some_and(Course::has_question_take) {
+        self.try_change(|state| match state.course.as_ref().is_some_and(Course::has_question_run) {
             true => state.redirect(Course::show_question),
             false => state.demonstrate(),
         });

@@ -83,7 +83,7 @@ impl State {
 
     /// Whether the page shows a real cluster late, so that its picture can move. A directed step draws the present.
     pub(super) fn is_delayed(&self) -> bool {
-        let is_directed = self.course.as_ref().is_some_and(|course| course.director.is_some());
+        let is_directed = self.course.as_ref().is_some_and(|course| course.step_player.is_some());
         self.is_real() && self.timeline.player.has_picture() && !is_directed && !self.holds_view()
     }
 
@@ -92,7 +92,7 @@ impl State {
     }
 
     /// Begins another film if the cluster is of another kind now, or a lesson plays at another rate.
-    pub(super) fn choose_film(&mut self) {
+    pub(super) fn choose_scheduler(&mut self) {
         let course = self.course.as_ref().filter(|_| self.mode.what_if().is_none());
         let rate = course.map_or(1, |course| course.demonstration_rate().unwrap_or(course.scene_step().speed));
         let source = if self.is_real() { Source::Real } else { Source::Simulated { rate } };
@@ -102,15 +102,15 @@ impl State {
     }
 
     /// Brings the playhead to `view`, and returns the frame for its snapshot.
-    pub(super) fn follow_film(&mut self, view: &ClusterView, course: Option<&CourseView>) -> Rc<Frame> {
+    pub(super) fn follow_scheduler(&mut self, view: &ClusterView, course: Option<&CourseView>) -> Rc<Frame> {
         if !self.is_real() {
             let is_playing = self.playback.is_playing() && !self.playback.is_fast_forwarding();
             self.timeline.player.follow(view.at, is_playing);
-            self.timeline.player.playhead.film.borrow_mut().observe_deadlines(view);
+            self.timeline.player.playhead.scheduler.borrow_mut().observe_deadlines(view);
             self.timeline.player.observe_narrative(view, is_playing && self.speed() <= 1.0);
         }
-        let follows_take = self.course.as_ref().and_then(Course::take_pace).is_some();
-        let frame = match course.and_then(|course| course.directed.as_ref()).filter(|_| follows_take) {
+        let follows_step_run = self.course.as_ref().and_then(Course::step_pace).is_some();
+        let frame = match course.and_then(|course| course.directed.as_ref()).filter(|_| follows_step_run) {
             Some(step) => step.position.frame.clone(),
             None if self.is_real() && !self.is_delayed() => Rc::default(),
             None => Rc::new(self.timeline.player.playhead.frame()),
@@ -132,7 +132,7 @@ impl State {
     /// Returns the label that says how the time of `frame` relates to the cluster's.
     pub(super) fn pace_label(&self, frame: &Frame) -> Option<PaceLabel> {
         let speed = self.speed();
-        Some(match self.course.as_ref().and_then(Course::take_pace) {
+        Some(match self.course.as_ref().and_then(Course::step_pace) {
             Some(pace) => pace?.label(speed),
             None if self.is_delayed() => {
                 let text = format!("{} behind", pace::tenths(self.backend.now().ms_since(frame.time) + 50));
@@ -168,8 +168,9 @@ impl State {
     /// Runs the lesson step's actions that are due, then advances playback by one animation frame, `elapsed_ms` of real
     /// time. If an action fails, still advances and then returns the error.
     fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
-        let take = self.course.as_mut().filter(|_| self.mode.what_if().is_none());
-        if let Some(continues) = take.and_then(|it| it.play_take(&mut self.backend, elapsed_ms * self.playback.speed()))
+        let run = self.course.as_mut().filter(|_| self.mode.what_if().is_none());
+        if let Some(continues) =
+            run.and_then(|it| it.play_step_run(&mut self.backend, elapsed_ms * self.playback.speed()))
         {
             self.playback.set_playing(continues);
             return Ok(());
@@ -179,7 +180,7 @@ impl State {
         if self.waiting.is_some() {
             self.play_until_moment(elapsed_ms);
         } else {
-            let is_hidden = |event: &Event| self.mode.secret().is_some_and(|mystery| mystery.hides(event));
+            let is_hidden = |event: &Event| self.mode.secret().is_some_and(|hidden_fault| hidden_fault.hides(event));
             self.timeline.player.advance(&mut self.backend, elapsed_ms, self.playback.speed(), &is_hidden);
         }
         self.playback.follow_end(&mut self.backend);

@@ -18,7 +18,7 @@ use lab_lessons::{
 use super::{ActiveQuestion, DirectedView, course::Course};
 use crate::state::{
     backend::{Backend, Sim},
-    memory::{Answer, InterviewAttempt, Memory, Origin, Outcome, Scoring},
+    saved::{Answer, InterviewAttempt, Origin, Outcome, SavedProgress, Scoring},
 };
 
 #[derive(Default)]
@@ -99,7 +99,7 @@ impl Interview {
     /// Restores the learner's practice job interview, unfinished or finished, from the browser's storage. If none is
     /// stored, returns the initial state, which shows the form for setting one up.
     pub fn load() -> Self {
-        let Some(mut attempt) = Memory::load().attempt else { return Self::default() };
+        let Some(mut attempt) = SavedProgress::load().attempt else { return Self::default() };
         attempt.upgrade();
         attempt.renew_merged_rounds();
         // A computed question cannot be answered twice.
@@ -236,7 +236,7 @@ impl Interview {
                     && self.is_kept
                     && !question.is_open()
                 {
-                    Memory::answered(Answer { at_ms: js_sys::Date::now(), ..question });
+                    SavedProgress::answered(Answer { at_ms: js_sys::Date::now(), ..question });
                 }
             }
         }
@@ -293,7 +293,7 @@ impl Interview {
 
     pub fn save(&self) {
         if self.is_kept {
-            Memory::save_attempt(Some(self.attempt.clone()));
+            SavedProgress::save_attempt(Some(self.attempt.clone()));
         }
     }
 
@@ -379,7 +379,7 @@ impl Interview {
     fn schedule_review(&self) {
         let outcome = self.attempt.outcome().filter(|outcome| !outcome.is_follow_up && !outcome.is_about_cluster);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
-        Memory::answered(Answer {
+        SavedProgress::answered(Answer {
             lesson: model.link.lesson.clone(),
             quiz: model.id.clone(),
             concept: model.id.clone(),

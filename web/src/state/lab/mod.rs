@@ -15,13 +15,13 @@ mod diagnosis;
 mod directed;
 mod draft;
 mod frames;
+mod hidden_fault;
 mod interview;
 mod link;
 mod listeners;
 mod mode;
 mod monitor;
 mod moves;
-mod mystery;
 mod narration;
 mod open;
 mod player;
@@ -56,8 +56,8 @@ pub use self::{
     asking::ActiveQuestion,
     baseline::Baseline,
     course::CourseView,
+    hidden_fault::Fault,
     interview::{InterviewView, Place, StepScene},
-    mystery::Fault,
     question::{Offered, QuestionDelay},
     replay::replay,
     run_until::is_wait,
@@ -89,7 +89,7 @@ use self::{
 use crate::state::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
     history::EventHistory,
-    memory::Memory,
+    saved::SavedProgress,
     settings::less_motion,
 };
 
@@ -222,11 +222,12 @@ impl State {
     fn update(&mut self) -> ClusterView {
         self.playback.stop_if_halted(&self.backend);
         self.cancel_outdated_move();
-        self.choose_film();
-        self.timeline.update(&self.backend, |event| self.mode.secret().is_some_and(|mystery| mystery.hides(event)));
+        self.choose_scheduler();
+        self.timeline
+            .update(&self.backend, |event| self.mode.secret().is_some_and(|hidden_fault| hidden_fault.hides(event)));
         let mut view = self.backend.view();
-        if let Some(mystery) = self.mode.secret() {
-            mystery.mask(&mut view);
+        if let Some(hidden_fault) = self.mode.secret() {
+            hidden_fault.mask(&mut view);
         }
         // The home page has no group, and so does not load this code.
         let has_groups = view.nodes.iter().filter_map(|node| node.broker.as_ref()).any(|it| !it.groups.is_empty());
@@ -246,7 +247,7 @@ impl State {
     fn snapshot(&mut self) -> Snapshot {
         let mut view = self.update();
         // A directed step draws only what its script has prepared.
-        if self.course.as_ref().is_none_or(|course| course.director.is_none()) {
+        if self.course.as_ref().is_none_or(|course| course.step_player.is_none()) {
             let events = self.timeline.history().until(view.at);
             lab_picture::unloaded::add_logs(&mut view, events);
         }
@@ -260,7 +261,7 @@ impl State {
         let incident = self.course.as_ref().map(Course::lesson).filter(|lesson| lesson.boss);
         let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
         let branches = self.branches(&view);
-        let frame = self.follow_film(&view, course.as_deref());
+        let frame = self.follow_scheduler(&view, course.as_deref());
         let history = self.timeline.history();
         let sent = self.requests.just_sent(&self.backend).filter(|_| self.is_delayed());
         Snapshot {
@@ -355,8 +356,8 @@ impl State {
         {
             let (action, is_optional) = next?;
             let result = self.perform(&action);
-            if let Some(director) = self.course.as_mut().and_then(|course| course.director.as_mut()) {
-                director.performed.push(action);
+            if let Some(step_player) = self.course.as_mut().and_then(|course| course.step_player.as_mut()) {
+                step_player.performed.push(action);
             }
             if !is_optional {
                 result?;
@@ -373,7 +374,7 @@ impl State {
         let Some(course) = self.course.as_mut().filter(|_| self.mode.what_if().is_none()) else { return };
         course.observe(&self.backend, view, self.playback.is_playing());
         let is_complete = course.complete_step(&self.backend, self.playback.is_playing(), is_flying);
-        course.follow_direction(&self.backend);
+        course.follow_step(&self.backend);
         course.follow_prediction(&self.backend);
         let is_follow_up = self.mode.interview().is_some_and(Interview::performs_step);
         let is_complete = is_complete && !(is_follow_up && course.perform_effect(&self.backend));
@@ -479,7 +480,7 @@ impl Lab {
     fn report_problems(&self) {
         let (halt, has_course) = self.read(|state| (state.backend.halted(), state.course.is_some()));
         let halt = self.0.listeners.new_halt(halt);
-        if let Some(message) = halt.or_else(|| has_course.then(Memory::warn_if_unsaved).flatten()) {
+        if let Some(message) = halt.or_else(|| has_course.then(SavedProgress::warn_if_unsaved).flatten()) {
             self.notify_error(message);
         }
     }

@@ -1,6 +1,6 @@
 //! The activities that take over the cluster on screen, of which there is one at a time.
 
-use super::{interview::Interview, mystery::Mystery, quiz::Quiz, what_if::WhatIf};
+use super::{hidden_fault::HiddenFault, interview::Interview, quiz::Quiz, what_if::WhatIf};
 
 #[derive(Default)]
 pub(super) enum Mode {
@@ -35,7 +35,7 @@ impl Mode {
     }
 
     /// Returns the fault that the learner has yet to name.
-    pub(super) fn secret(&self) -> Option<&Mystery> {
+    pub(super) fn secret(&self) -> Option<&HiddenFault> {
         self.quiz()?.secret()
     }
 }

@@ -117,7 +117,7 @@ impl Course {
 
     /// Notes that the learner performed `action`. `seen` is the number of events before it.
     pub(super) fn note_action(&mut self, action: &Action, now: Time, seen: usize) {
-        if self.has_take() {
+        if self.has_step_run() {
             return self.note_alteration();
         }
         self.note_move(now, seen, None, Some(action), usize::from(self.solution().contains(action)));
@@ -164,7 +164,7 @@ impl Course {
     /// Follows the latest move, and reviews the step if that is due. Returns whether playback should pause, because the
     /// step cannot complete without the learner.
     pub(super) fn review(&mut self, backend: &Backend) -> bool {
-        if self.back_to.is_some() || self.has_take() {
+        if self.back_to.is_some() || self.has_step_run() {
             return false;
         }
         if let Some(latest) = self.moves.done.last_mut().filter(|it| it.seen != backend.event_count()) {

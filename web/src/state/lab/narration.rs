@@ -60,7 +60,7 @@ impl Lab {
         if snapshot.hides_fault() || snapshot.shows_only_metrics() {
             return Narration::default();
         }
-        let film = snapshot.playhead.film.borrow();
+        let scheduler = snapshot.playhead.scheduler.borrow();
         let since = snapshot.acts_from.max(snapshot.from);
 
         let mut narratives = self.diagnosis(snapshot, focus).narratives.clone();
@@ -95,7 +95,7 @@ impl Lab {
             opening.text = opening.text.replacen("You ", "The lab ", 1);
         }
 
-        let journey = film.journey(snapshot.view.at);
+        let journey = scheduler.journey(snapshot.view.at);
         let latest_step_at = narratives.last().and_then(|narrative| narrative.steps.last()).map(|step| step.at);
         let lead = match &journey {
             Some((own, stages)) if Some(own.at) >= latest_step_at && stages.contains(&Stage::Assigned) => {
@@ -105,7 +105,7 @@ impl Lab {
         };
 
         let journey = journey.map(|(journey, _)| (journey.at, Aside::Journey));
-        let ballots = film.history(snapshot.view.at).ballots().last().map(|ballot| (ballot.at, Aside::Ballots));
+        let ballots = scheduler.history(snapshot.view.at).ballots().last().map(|ballot| (ballot.at, Aside::Ballots));
         let rival =
             narratives.iter().nth_back(1).and_then(|narrative| narrative.steps.last()).map_or(since, |step| step.at);
         let aside = journey.into_iter().chain(ballots).filter(|(at, _)| *at >= rival).max_by_key(|(at, _)| *at);

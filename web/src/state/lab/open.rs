@@ -14,7 +14,7 @@ use crate::{
     base::route::SANDBOX,
     state::{
         backend::{Backend, Live, Sim},
-        memory::SavedPosition,
+        saved::SavedPosition,
     },
 };
 

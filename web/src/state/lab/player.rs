@@ -7,7 +7,7 @@ use lab_diagnosis::{Subject, narrative::Narratives};
 use lab_picture::{
     activity::Channel,
     frame::{Focus, Frame},
-    motion::{Delay, Film, Source},
+    motion::{Delay, LiveScheduler, Source},
 };
 use lab_runtime::{
     machine::Time,
@@ -25,7 +25,7 @@ const FRAME_MS: f64 = 12.0;
 /// A film at one moment.
 #[derive(Clone)]
 pub(crate) struct Playhead {
-    pub film: Rc<RefCell<Film>>,
+    pub scheduler: Rc<RefCell<LiveScheduler>>,
     pub screen: f64,
     /// Whether the picture has jumped here and stands still, as after a step to the next event.
     pub is_settled: bool,
@@ -33,18 +33,20 @@ pub(crate) struct Playhead {
 
 impl PartialEq for Playhead {
     fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.film, &other.film) && self.screen == other.screen && self.is_settled == other.is_settled
+        Rc::ptr_eq(&self.scheduler, &other.scheduler)
+            && self.screen == other.screen
+            && self.is_settled == other.is_settled
     }
 }
 
 impl Playhead {
     /// Returns the screen time of `time`, by which the slider measures.
     pub(crate) fn screen_of(&self, time: Time) -> f64 {
-        self.film.borrow().clock().screen(time)
+        self.scheduler.borrow().clock().screen(time)
     }
 
     pub(super) fn frame(&self) -> Frame {
-        let mut frame = self.film.borrow().frame(self.screen);
+        let mut frame = self.scheduler.borrow().frame(self.screen);
         // In a still picture, a mark between two places would seem to be at a wrong one.
         if self.is_settled {
             frame.slides.clear();
@@ -85,7 +87,11 @@ pub(super) struct Player {
 impl Player {
     pub fn new(source: Source) -> Self {
         Self {
-            playhead: Playhead { film: Rc::new(RefCell::new(Film::new(source))), screen: 0.0, is_settled: false },
+            playhead: Playhead {
+                scheduler: Rc::new(RefCell::new(LiveScheduler::new(source))),
+                screen: 0.0,
+                is_settled: false,
+            },
             narratives: Narratives::default(),
             time: Time::ZERO,
             focus: None,
@@ -106,7 +112,7 @@ impl Player {
     }
 
     pub fn source(&self) -> Source {
-        self.playhead.film.borrow().source()
+        self.playhead.scheduler.borrow().source()
     }
 
     pub fn has_picture(&self) -> bool {
@@ -116,7 +122,7 @@ impl Player {
     fn apply_focus(&self) {
         let drawn = self.focus.clone().unwrap_or_default();
         let subject = self.telling.as_ref().and_then(|telling| telling.subject.as_ref());
-        self.playhead.film.borrow_mut().focus = subject.map(|subject| drawn.turned_to(subject)).unwrap_or(drawn);
+        self.playhead.scheduler.borrow_mut().focus = subject.map(|subject| drawn.turned_to(subject)).unwrap_or(drawn);
     }
 
     /// Turns the film to the subject of the action at `acted_at`. The map follows when it next renders, but on a busy machine
@@ -141,7 +147,7 @@ impl Player {
     pub fn observe_narrative(&self, view: &ClusterView, is_playing: bool) {
         let Some(telling) = &self.telling else { return };
         let narratives = self.narratives.at(view, Time::ZERO, &telling.partition);
-        self.playhead.film.borrow_mut().observe_narrative(narratives.last(), view.at, is_playing);
+        self.playhead.scheduler.borrow_mut().observe_narrative(narratives.last(), view.at, is_playing);
     }
 
     /// Passes on the backend's new actions and events, except the events that must stay hidden.
@@ -166,13 +172,13 @@ impl Player {
             self.turn_to_action(backend, now);
         }
 
-        let mut film = self.playhead.film.borrow_mut();
+        let mut scheduler = self.playhead.scheduler.borrow_mut();
         merge(&events, actions, &mut |input| match input {
-            Input::Event(event) => film.observe(event),
-            Input::Action(at, action) => film.note(at, action),
+            Input::Event(event) => scheduler.observe(event),
+            Input::Action(at, action) => scheduler.note(at, action),
         });
         if self.events < world.events().first() {
-            film.restore_faults(&world.view());
+            scheduler.restore_faults(&world.view());
         }
         self.events = self.events.max(backend.event_count());
     }
@@ -194,9 +200,9 @@ impl Player {
             self.events = live.event_count();
         }
 
-        let mut film = self.playhead.film.borrow_mut();
-        self.playhead.screen = self.delay.advance(&mut film, live.now());
-        self.time = film.clock().time(self.playhead.screen);
+        let mut scheduler = self.playhead.scheduler.borrow_mut();
+        self.playhead.screen = self.delay.advance(&mut scheduler, live.now());
+        self.time = scheduler.clock().time(self.playhead.screen);
     }
 
     /// Returns a real cluster as it was at the playhead.
@@ -213,7 +219,7 @@ impl Player {
         if matches!(action, Action::Produce { .. }) {
             self.turn_to_record();
         }
-        self.playhead.film.borrow_mut().note(backend.now(), action);
+        self.playhead.scheduler.borrow_mut().note(backend.now(), action);
         self.feed_real(backend);
     }
 
@@ -240,12 +246,12 @@ impl Player {
 
     /// Plays for `elapsed_ms` at `speed`. The simulation runs one instant at a time, because any event may hold the clock.
     pub fn advance(&mut self, backend: &mut Backend, elapsed_ms: f64, speed: f64, is_hidden: &dyn Fn(&Event) -> bool) {
-        let film = self.playhead.film.clone();
-        film.borrow_mut().is_sped_up = speed > 1.0;
+        let scheduler = self.playhead.scheduler.clone();
+        scheduler.borrow_mut().is_sped_up = speed > 1.0;
         self.feed(backend, is_hidden);
         self.follow(backend.now(), true);
         let target = self.playhead.screen + elapsed_ms * speed;
-        let due = || film.borrow().clock().time(target);
+        let due = || scheduler.borrow().clock().time(target);
 
         let began_ms = js_sys::Date::now();
         while backend.now() < due() && backend.halted().is_none() && js_sys::Date::now() - began_ms < FRAME_MS {
@@ -254,7 +260,7 @@ impl Player {
             self.feed(backend, is_hidden);
 
             // Several steps can fall within one animation frame.
-            if self.telling.is_some() && speed <= 1.0 && film.borrow().may_have_new_step() {
+            if self.telling.is_some() && speed <= 1.0 && scheduler.borrow().may_have_new_step() {
                 self.observe_narrative(&backend.view(), true);
             }
         }
@@ -266,7 +272,7 @@ impl Player {
     /// Stops the film at the screen time `screen`, or where the simulation ends if that is earlier.
     fn scrub(&mut self, backend: &mut Backend, screen: f64) {
         self.playhead.screen = screen;
-        self.time = self.playhead.film.borrow().clock().time(screen);
+        self.time = self.playhead.scheduler.borrow().clock().time(screen);
         backend.seek(self.time.min(backend.head()));
         self.freeze();
     }

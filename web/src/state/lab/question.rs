@@ -18,7 +18,7 @@ use super::{
 };
 use crate::state::{
     backend::Backend,
-    memory::{Memory, Scoring},
+    saved::{SavedProgress, Scoring},
 };
 
 /// The reason why a quiz question is postponed. For example, playback is running, or the cluster has changed since the
@@ -91,7 +91,7 @@ impl Course {
         let mut note = question.as_ref().map(|it| blank_note(&self.lesson.name, it)).unwrap_or_default();
         note.quiz.clone_from(&template.name);
         // A lesson without directed steps asks for a prediction first, and explains afterwards.
-        if self.director.is_none() && !self.lesson.boss && matches!(self.kind(), Some(StepKind::Predict(_))) {
+        if self.step_player.is_none() && !self.lesson.boss && matches!(self.kind(), Some(StepKind::Predict(_))) {
             note.scoring = Scoring::Untaught;
         }
         let about = question.as_ref().ok().and_then(|question| subject(backend, &question.stem));
@@ -208,7 +208,7 @@ impl State {
         let is_right = active.is_right();
         course.progress.answered(&active.name, &given, is_right);
         if !self.mode.interview().is_some_and(Interview::is_follow_up) {
-            Memory::note_first_answer(&course.lesson, &active.name, is_right);
+            SavedProgress::note_first_answer(&course.lesson, &active.name, is_right);
         }
 
         let mut note = active.note.clone();
@@ -227,7 +227,7 @@ impl State {
         }
 
         // A directed lesson's closing question has no picture, and plays its outcome on request.
-        if course.director.is_none() { self.demonstrate() } else { Ok(()) }
+        if course.step_player.is_none() { self.demonstrate() } else { Ok(()) }
     }
 }
 

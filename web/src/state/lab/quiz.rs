@@ -19,14 +19,14 @@ use super::{
     Mode, State,
     asking::{ActiveQuestion, Phase},
     demonstration::Demonstration,
-    mystery::Mystery,
+    hidden_fault::HiddenFault,
     question::HistoryPoint,
 };
 use crate::{
     base::storage::Storage,
     state::{
         backend::{Ability, Backend},
-        memory::{Answer, Origin},
+        saved::{Answer, Origin},
         settings::less_motion,
     },
 };
@@ -63,7 +63,7 @@ enum Proof {
     Copy(Box<Demonstration>),
     /// The events of a real cluster, with the number of those that have been observed.
     Trial(Box<Trial>, usize),
-    Mystery(Mystery),
+    HiddenFault(HiddenFault),
 }
 
 #[derive(Clone, Default, PartialEq)]
@@ -116,7 +116,7 @@ impl Quiz {
             is_held: matches!(self.proof, Proof::Held(_)),
             staged: match &self.proof {
                 Proof::Copy(it) => it.from..it.to,
-                Proof::Mystery(it) => it.at..Time(it.at.0 + 1),
+                Proof::HiddenFault(it) => it.at..Time(it.at.0 + 1),
                 _ => Range::default(),
             },
             action: if let Proof::Trial(trial, _) = &self.proof { Some(trial.action().clone()) } else { None },
@@ -129,9 +129,9 @@ impl Quiz {
         if let QuizStage::Asking(active) = &mut self.stage { Some(active) } else { None }
     }
 
-    pub(super) fn secret(&self) -> Option<&Mystery> {
-        let Proof::Mystery(mystery) = &self.proof else { return None };
-        self.stage.question()?.is_open().then_some(mystery)
+    pub(super) fn secret(&self) -> Option<&HiddenFault> {
+        let Proof::HiddenFault(hidden_fault) = &self.proof else { return None };
+        self.stage.question()?.is_open().then_some(hidden_fault)
     }
 
     pub(super) fn demonstration(&self) -> Option<&Demonstration> {
@@ -206,7 +206,7 @@ impl Quiz {
                     }
                 }
             }
-            Proof::Present | Proof::Held(_) | Proof::Mystery(_) => {}
+            Proof::Present | Proof::Held(_) | Proof::HiddenFault(_) => {}
         }
     }
 
@@ -267,7 +267,7 @@ impl State {
         let Some(quiz) = self.mode.quiz_mut() else { return };
         match &mut quiz.proof {
             // An action is a fair way to find a fault.
-            Proof::Mystery(_) => {}
+            Proof::HiddenFault(_) => {}
             _ if quiz.stage.question().is_some_and(ActiveQuestion::is_open) => quiz.withdraw(CHANGED),
             Proof::Copy(demonstration) => {
                 demonstration.to = demonstration.to.min(self.backend.now());
@@ -334,16 +334,16 @@ impl State {
     /// Gives a copy of the simulation the fault that `seed` selects, and asks which it is.
     fn hide_fault(&mut self, seed: u64) -> Result<(), String> {
         let Some(quiz) = self.mode.quiz_mut() else { return Ok(()) };
-        let mystery = Mystery::select(&self.backend, seed)?;
+        let hidden_fault = HiddenFault::select(&self.backend, seed)?;
         let note = Answer { origin: origin(&self.backend, seed), ..Answer::of_hidden_fault(false) };
         quiz.lesson.clone_from(&note.taught_in);
-        let active = ActiveQuestion::pose(&self.backend, Ok(mystery.question(&self.backend.view())), note);
+        let active = ActiveQuestion::pose(&self.backend, Ok(hidden_fault.question(&self.backend.view())), note);
 
         quiz.show_copy(&mut self.backend)?;
         self.timeline.note_other_run();
-        mystery.inject(&mut self.backend)?;
+        hidden_fault.inject(&mut self.backend)?;
         quiz.stage = QuizStage::Asking(Box::new(ActiveQuestion { is_generated: true, ..active }));
-        quiz.proof = Proof::Mystery(mystery);
+        quiz.proof = Proof::HiddenFault(hidden_fault);
         self.playback.press(true, self.backend.now());
         Ok(())
     }

@@ -10,8 +10,8 @@ use crate::{
     base::route::SANDBOX,
     state::{
         backend::{Backend, Scenario, Session, Sim},
-        memory::run,
         model::screen::Screen,
+        saved::run,
         settings::{Settings, less_motion},
         ui::Dock,
     },
@@ -156,7 +156,7 @@ impl Lab {
             let state = &mut *lab.0.state.borrow_mut();
             state.playback.press(true, state.backend.now());
             if preset.is_some_and(|preset| preset.name == DEFAULT_SCENARIO) {
-                state.timeline.player.playhead.film.borrow_mut().introduce_after(state.backend.now());
+                state.timeline.player.playhead.scheduler.borrow_mut().introduce_after(state.backend.now());
             }
         }
 

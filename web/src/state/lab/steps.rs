@@ -154,7 +154,7 @@ impl Course {
         };
         let target = |line: &String| lab_lessons::line_target(&variables.fill(line));
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
-        let can_rewind = backend.seed().is_some() && !self.has_take();
+        let can_rewind = backend.seed().is_some() && !self.has_step_run();
         let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
         StepView {
             scene: scene.scene,
@@ -192,9 +192,9 @@ impl Course {
     pub(super) fn complete_step(&mut self, backend: &Backend, is_playing: bool, is_flying: bool) -> bool {
         let (step, now) = (self.progress.step, backend.now());
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
-        // A take ends at its own time, which is after its condition is met.
-        let is_take = self.has_take() && self.kind() == Some(&StepKind::Observe);
-        if !is_open || is_take || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
+        // A run ends at its own time, which is after its condition is met.
+        let is_step_run = self.has_step_run() && self.kind() == Some(&StepKind::Observe);
+        if !is_open || is_step_run || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
             return false;
         }
         let waited = now.ms_since(*self.stepper.met_at.get_or_insert(now));

@@ -17,7 +17,7 @@ use crate::{
         backend::{Draft, Scenario, begin, built_in_text},
         context::{use_choose, use_lab},
         lab::Lab,
-        memory::run,
+        saved::run,
         ui::{Dock, UiAction},
     },
 };

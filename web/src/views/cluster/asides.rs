@@ -16,14 +16,14 @@ use crate::state::lab::{Aside, Snapshot};
 const MAX_EPOCHS: usize = 3;
 
 pub(super) fn draw(aside: Aside, snapshot: &Snapshot) -> Html {
-    let film = snapshot.playhead.film.borrow();
+    let scheduler = snapshot.playhead.scheduler.borrow();
     let now = snapshot.view.at;
     let (label, content) = match aside {
         Aside::Journey => (
             "Your record",
-            film.journey(now).map(|(it, stages)| journey(&snapshot.view, it, &stages)).unwrap_or_default(),
+            scheduler.journey(now).map(|(it, stages)| journey(&snapshot.view, it, &stages)).unwrap_or_default(),
         ),
-        Aside::Ballots => ("Votes", ballots(film.history(now).ballots())),
+        Aside::Ballots => ("Votes", ballots(scheduler.history(now).ballots())),
     };
     html! { <div class="mp-aside" role="group" aria-label={label} tabindex="0">{ content }</div> }
 }

@@ -131,7 +131,7 @@ impl Cx<'_> {
             self.window(headline).stretch(replica.log_start_offset..end);
         let place = |offset: i64| format!("--at:{:.2}", offset as f64 - left);
 
-        let own = self.film.journey(self.view.at).filter(|(journey, _)| journey.partition == replica.name);
+        let own = self.scheduler.journey(self.view.at).filter(|(journey, _)| journey.partition == replica.name);
         let tile = |offset: i64| {
             let tile = replica::tile(self.view, self.history, headline, replica, offset)?;
             let record =

@@ -81,7 +81,7 @@ impl Cx<'_> {
             let (topic, index) = part.name.as_deref()?.split('@').next()?.rsplit_once('-')?;
             Some(TopicPartition::new(topic, index.parse().ok()?))
         });
-        let own = self.film.journey(self.view.at).map(|(journey, _)| journey.partition.clone());
+        let own = self.scheduler.journey(self.view.at).map(|(journey, _)| journey.partition.clone());
         let failing_over = self.headlines.iter().map(|it| &it.partition).filter(|it| {
             let leader = NodeId(it.leader);
             let is_new = self.history.former(&it.name, &Mark::Leader, leader).is_some();

@@ -44,7 +44,7 @@ use lab_lessons::{Lesson, Part, Scene};
 use lab_picture::{
     activity::History,
     frame::{Frame, Timers},
-    motion::Film,
+    motion::LiveScheduler,
     place::Place,
 };
 use lab_runtime::view::{ClusterView, Headline};
@@ -120,7 +120,7 @@ struct Cx<'a> {
     props: &'a ClusterProps,
     view: &'a ClusterView,
     frame: &'a Frame,
-    film: &'a Film,
+    scheduler: &'a LiveScheduler,
     history: History<'a>,
     timers: Timers<'a>,
     headlines: Vec<Headline>,
@@ -207,7 +207,7 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
 
     let snapshot = &props.snapshot;
     let view = &snapshot.view;
-    let film = snapshot.playhead.film.borrow();
+    let scheduler = snapshot.playhead.scheduler.borrow();
     let headlines = model::headlines(view);
     let groups = use_groups(snapshot);
     let groups = highlighted_first(groups, view, &props.highlights);
@@ -251,8 +251,8 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
         props,
         view,
         frame: &snapshot.frame,
-        film: &film,
-        history: film.history(view.at),
+        scheduler: &scheduler,
+        history: scheduler.history(view.at),
         timers: Timers::of(view),
         headlines,
         groups,

@@ -41,7 +41,7 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
     let waiting = snapshot.awaited.map(|moment| moment.waiting_text(&snapshot.view));
 
     let steps = narration.latest();
-    let produced_at = snapshot.playhead.film.borrow().journey(snapshot.view.at).map(|(journey, _)| journey.at);
+    let produced_at = snapshot.playhead.scheduler.borrow().journey(snapshot.view.at).map(|(journey, _)| journey.at);
     let produced_at = produced_at.filter(|_| narration.aside == Some(Aside::Journey));
     let visible = match produced_at {
         Some(_) if produced_at >= steps.last().and_then(|step| step.at) => 0,
@@ -80,9 +80,9 @@ fn at_rest(lab: &Lab, snapshot: &Snapshot, ui: &Ui) -> Vec<String> {
         return [format!("{}: {}.", health.symptom, health.cause)].into_iter().chain(claim).collect();
     }
 
-    let film = snapshot.playhead.film.borrow();
+    let scheduler = snapshot.playhead.scheduler.borrow();
     let mut hops: Vec<String> =
-        film.introduction(snapshot.view.at).iter().filter_map(|hop| explain(&snapshot.view, hop)).collect();
+        scheduler.introduction(snapshot.view.at).iter().filter_map(|hop| explain(&snapshot.view, hop)).collect();
     hops.dedup();
     if !hops.is_empty() {
         return hops.split_off(hops.len().saturating_sub(2));

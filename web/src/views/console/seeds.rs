@@ -151,7 +151,7 @@ fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
             let href = address(props, *seed, side);
             let onclick = {
                 let href = href.clone();
-                move |_| crate::state::memory::run::mark_own(href.trim_start_matches('#'))
+                move |_| crate::state::saved::run::mark_own(href.trim_start_matches('#'))
             };
             html! {
                 <a key={*seed} {href} {onclick} title={says.clone()} aria-label={says} style={format!("left:{x}px;bottom:{y}px")}></a>

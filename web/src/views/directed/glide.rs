@@ -18,7 +18,7 @@ const GLIDE_MS: u32 = 800;
 /// Remembers where the parts of `stage` are, and lets them glide from there when `step` changes.
 #[hook]
 pub(super) fn use_glide(stage: &NodeRef, step: usize) {
-    let memory = use_mut_ref(|| (step, Vec::new()));
+    let saved = use_mut_ref(|| (step, Vec::new()));
     let stage = stage.clone();
     use_effect(move || {
         let Some(stage) = stage.cast::<Element>().filter(|it| !it.has_attribute(GLIDING)) else { return };
@@ -26,7 +26,7 @@ pub(super) fn use_glide(stage: &NodeRef, step: usize) {
         let parts = select(&stage, PARTS);
         let places = Vec::from_iter(parts.iter().map(|it| (it.get_attribute("data-subject"), measure(it))));
 
-        let (earlier_step, earlier) = memory.replace((step, places.clone()));
+        let (earlier_step, earlier) = saved.replace((step, places.clone()));
         let before = |name: &Option<String>| earlier.iter().find(|(it, _)| it == name).map(|(_, place)| *place);
         let has_kept_part = places.iter().any(|(name, _)| before(name).is_some());
         if earlier_step == step || !has_kept_part || places == earlier {

@@ -4,7 +4,7 @@
 mod cause;
 mod choices;
 mod cluster;
-mod mystery;
+mod hidden_fault;
 mod number;
 mod offered;
 mod order;
@@ -13,14 +13,13 @@ mod verdict;
 mod watching;
 mod words;
 
+pub(crate) use cluster::ClusterQuestion;
 use lab_lessons::{Kind, quiz::Question};
+pub use offered::Questions;
+pub(crate) use verdict::status;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
-
-pub(crate) use cluster::ClusterQuestion;
-pub use offered::Questions;
-pub(crate) use verdict::status;
 
 use crate::{
     base::icon::Glyph,
@@ -155,7 +154,7 @@ fn fields(answer: AnswerProps) -> Html {
     let controls = match question.kind {
         _ if active.is_hidden_fault() => {
             let key = u8::from(active.miss.is_some());
-            html! { <mystery::Guess {key} ..answer /> }
+            html! { <hidden_fault::Guess {key} ..answer /> }
         }
         Kind::One | Kind::Many | Kind::Stage => html! { <choices::Choices ..answer /> },
         Kind::Number => html! { <number::Number ..answer /> },

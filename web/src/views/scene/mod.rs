@@ -104,7 +104,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let focus = Focus::of_scene(subject.scene, &subject.partition);
     use_focus(focus.clone());
     let revision = use_revision();
-    let film = snapshot.playhead.film.borrow();
+    let scheduler = snapshot.playhead.scheduler.borrow();
     let captured = use_mut_ref(Captured::default);
     let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (FULL_SIZE.1 + 2.0 * MARGIN)).max(1.0);
     let (is_live, mut note, mut event) = (snapshot.live.is_some(), None, None);
@@ -116,7 +116,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             events,
             headlines: model::headlines(view),
             flights: snapshot.frame.flights.iter().map(|(flight, _)| flight).filter(|it| matches!(it.from, Place::Part(_)) || focus.includes(&it.transfer)).collect(),
-            history: film.history(view.at),
+            history: scheduler.history(view.at),
             width: (size.0 / zoom - 2.0 * MARGIN).floor().max(MIN_WIDTH),
             height: (size.1 / zoom - 2.0 * MARGIN).floor(),
             is_row: props.is_row,

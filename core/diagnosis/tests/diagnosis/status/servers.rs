@@ -1,7 +1,7 @@
 //! The problems of brokers and controllers.
 
 use lab_diagnosis::status::{Health, Level, Problem};
-use lab_picture::motion::{Delay, Film, Source};
+use lab_picture::motion::{Delay, LiveScheduler, Source};
 use lab_runtime::trace::EventKind;
 
 use super::run::Run;
@@ -71,7 +71,7 @@ fn a_real_broker_that_was_unfenced_since_its_last_report_is_registered() {
         run.advance(1);
     }
     delay.add_events(run.events[reported..].to_vec());
-    delay.advance(&mut Film::new(Source::Real), run.world.now().plus_ms(20_000));
+    delay.advance(&mut LiveScheduler::new(Source::Real), run.world.now().plus_ms(20_000));
 
     run.view = delay.view(run.world.now()).unwrap();
     assert_eq!(run.health().cause, "broker 1 is not in sync yet");

@@ -102,7 +102,7 @@ impl Context<'_> {
         };
 
         // The position of a reader that is down would answer the question where it continues.
-        if reader.party.tone == Tone::Down && self.direction.is_prediction() && !self.has_started {
+        if reader.party.tone == Tone::Down && self.spec.is_prediction() && !self.has_started {
             return None;
         }
         let consumer = self.view.consumers().find(|it| it.name == reader.name)?;

@@ -19,7 +19,7 @@ impl Context<'_> {
     pub(super) fn outbox(&self, outline: &Outline) -> (Vec<Tile>, usize) {
         let declared = self.declared_tray(outline, &outline.writer);
         let tray = declared.or_else(|| self.sends(outline).pop()).unwrap_or_default();
-        if let Some(service) = self.service(&outline.writer).filter(|_| !self.direction.is_on_request) {
+        if let Some(service) = self.service(&outline.writer).filter(|_| !self.spec.is_on_request) {
             let stored = outline.logs.iter().filter_map(|(partition, _)| leader_log(self.view, partition));
             let stored = stored.map(|log| log.log_end_offset as u64).reduce(u64::saturating_add);
             let sent = tray.len().min(service.processed.min(stored.unwrap_or(u64::MAX)) as usize);
@@ -27,7 +27,7 @@ impl Context<'_> {
         }
 
         // Behind a serializer, the value is no longer the one that was written in the lesson.
-        let is_new = self.direction.lines.iter().any(|line| self.record_of(outline, line).is_some());
+        let is_new = self.spec.lines.iter().any(|line| self.record_of(outline, line).is_some());
         let since = if is_new { self.plan.opening.since } else { 0 };
         let produced = Vec::from_iter(self.facts_named("Produced").filter(|it| it.event >= since).map(tile_of));
         let is_sent = |tile: &&Tile| {
@@ -40,7 +40,7 @@ impl Context<'_> {
     /// Returns the records that the lesson's lines have the writer send up to this step, in one list for each step's
     /// `prepare` and `do`. They are known before a prediction, and on a live cluster.
     pub(super) fn sends(&self, outline: &Outline) -> Vec<Vec<Tile>> {
-        if self.direction.is_on_request {
+        if self.spec.is_on_request {
             let produced = self.facts_named("Produced").filter(|it| it.event >= self.plan.opening.since);
             let own = produced.filter(|it| has(it, "producer", &outline.writer));
             return vec![own.map(tile_of).collect()];
@@ -48,7 +48,7 @@ impl Context<'_> {
 
         // A free step has a cluster of its own.
         let earlier = self.lesson.steps[..self.plan.opening.step].iter().filter_map(step::of);
-        let steps = earlier.filter(|it| it.play.is_none() && self.direction.play.is_none()).chain([self.direction]);
+        let steps = earlier.filter(|it| it.play.is_none() && self.spec.play.is_none()).chain([self.spec]);
         let records = |lines: &Vec<String>| Vec::from_iter(lines.iter().filter_map(|it| self.record_of(outline, it)));
         steps.flat_map(|it| [&it.prepare, &it.lines]).map(records).filter(|records| !records.is_empty()).collect()
     }
@@ -100,7 +100,7 @@ impl Context<'_> {
 
     fn declared_tray(&self, outline: &Outline, actor: &str) -> Option<Vec<Tile>> {
         let (_, row) = outline.shelves.iter().find(|(owner, _)| owner == actor)?;
-        let RowKind::Shelf { keys, values, bad, .. } = &self.direction.rows[*row].kind else { return None };
+        let RowKind::Shelf { keys, values, bad, .. } = &self.spec.rows[*row].kind else { return None };
         Some(self.shelf(keys.as_ref(), values, bad.as_ref()).tiles)
     }
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use lab_lessons::{
     markdown, step,
-    step::{Captions, Direction, Knob},
+    step::{Captions, Knob, StepSpec},
 };
 use yew::prelude::*;
 
@@ -62,7 +62,7 @@ enum Primary {
 }
 
 impl Primary {
-    fn of(view: &DirectedView, direction: &Direction, captions: &Captions<'_>) -> Self {
+    fn of(view: &DirectedView, spec: &StepSpec, captions: &Captions<'_>) -> Self {
         let line = |label| view.variables.fill(captions.line(label).unwrap_or_default());
         let is_met = view.tries.iter().map(|it| &it.outcome).chain(&view.outcome).any(|it| it.is_target_met);
         let next_try = || format!("Run try {}", view.tries.last().map_or(1, |last| last.number + 1));
@@ -70,14 +70,14 @@ impl Primary {
             _ if view.is_altered => Self::Restore,
             _ if !view.faults.is_empty() => Self::Repair,
             _ if view.is_borrowed => Self::Next,
-            StepPhase::Ready if direction.play.is_some() => Self::Run(next_try()),
+            StepPhase::Ready if spec.play.is_some() => Self::Run(next_try()),
             StepPhase::Ready if view.prediction.as_ref().is_some_and(|it| !it.is_answered()) => Self::Choose,
             StepPhase::Ready if view.is_predicting() => Self::LockIn,
             StepPhase::Ready => Self::Run(line("button")),
             StepPhase::Started if view.span.is_none() => Self::Wait,
             StepPhase::Started => Self::Skip,
-            StepPhase::Done if needs_only_moment(direction, view) && !is_met => Self::Begin,
-            StepPhase::Done if direction.play.is_some() && !is_met => Self::Change,
+            StepPhase::Done if needs_only_moment(spec, view) && !is_met => Self::Begin,
+            StepPhase::Done if spec.play.is_some() && !is_met => Self::Change,
             StepPhase::Done => Self::Next,
         }
     }
@@ -127,15 +127,14 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     use_focus(step, view);
     question::use_scroll_past_header(step, is_question_in_view);
     let Some(lesson) = lab.lesson() else { return Html::default() };
-    let Some(direction) = lesson.steps.get(step).and_then(step::of) else { return Html::default() };
+    let Some(spec) = lesson.steps.get(step).and_then(step::of) else { return Html::default() };
     let captions = Captions::of(&lesson, step);
-    let primary = Primary::of(view, direction, &captions);
+    let primary = Primary::of(view, spec, &captions);
     let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {
         let lab = lab.clone();
         html! { <button class="ui-quiet" aria-label={label} title={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /></button> }
     };
-    let is_unmet =
-        direction.play.is_some() && view.tries.iter().all(|it| !it.outcome.is_target_met) && !view.is_borrowed;
+    let is_unmet = spec.play.is_some() && view.tries.iter().all(|it| !it.outcome.is_target_met) && !view.is_borrowed;
     // The hint gives way to the reply to the next try.
     let place = (step, view.tries.last().map_or(0, |last| last.number));
     let is_hinted = is_unmet && *hinted == Some(place);
@@ -143,7 +142,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         () if is_unmet && view.tries.len() >= MISSES && !is_hinted => {
             quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(place))))
         }
-        () if direction.play.is_some() && primary != Primary::Next => {
+        () if spec.play.is_some() && primary != Primary::Next => {
             quiet("right", "Skip this step", Box::new(move |lab| lab.go_to_step(step + 1)))
         }
         () if primary == Primary::Next && view.span.is_some_and(|(start, end)| start < end) => {
@@ -160,10 +159,10 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
             let faults = Vec::from_iter(view.faults.iter().map(|(fault, _)| fault.as_str())).join(" ");
             (Html::default(), format!("{faults} This lesson needs a cluster without other faults.").into())
         }
-        () if direction.play.is_some() && view.is_borrowed => {
+        () if spec.play.is_some() && view.is_borrowed => {
             (Html::default(), html! { { "This step repeats a run, so it needs the simulator." } })
         }
-        () if direction.play.is_some() => target(&lab, &captions, direction, view, is_hinted),
+        () if spec.play.is_some() => target(&lab, &captions, spec, view, is_hinted),
         () if let Some(active) = &view.prediction => prediction(active, &captions, view),
         () if matches!(primary, Primary::Run(_)) && view.control.is_none() => {
             (Html::default(), formatted(&instruction()))
@@ -180,7 +179,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     let disabled = (primary == Primary::Wait || asks && is_question_in_view).then_some("true");
     // The picture has a button with the same text, so this one's name also has the instruction.
     let name = match &primary {
-        Primary::Run(label) if view.control.is_some() && direction.play.is_none() => {
+        Primary::Run(label) if view.control.is_some() && spec.play.is_none() => {
             Some(markdown::plain(&format!("{label}: {}", instruction())))
         }
         _ => None,
@@ -228,15 +227,15 @@ fn use_focus(step: usize, view: &DirectedView) {
 }
 
 /// Whether the learner can meet the target by acting at another moment of a run. Without motion, nothing runs.
-fn needs_only_moment(direction: &Direction, view: &DirectedView) -> bool {
-    let mut knobs = direction.play.iter().flat_map(|play| &play.knobs).zip(&view.knobs);
+fn needs_only_moment(spec: &StepSpec, view: &DirectedView) -> bool {
+    let mut knobs = spec.play.iter().flat_map(|play| &play.knobs).zip(&view.knobs);
     let has_wrong_setting =
         knobs.any(|(knob, value)| knob.on.is_none() && *value == knob.start && *value != knob.solution);
-    has_moment(direction) && !has_wrong_setting && !less_motion()
+    has_moment(spec) && !has_wrong_setting && !less_motion()
 }
 
-fn has_moment(direction: &Direction) -> bool {
-    direction.play.iter().flat_map(|play| &play.knobs).any(Knob::is_moment)
+fn has_moment(spec: &StepSpec) -> bool {
+    spec.play.iter().flat_map(|play| &play.knobs).any(Knob::is_moment)
 }
 
 /// Renders a prediction and its verdict.
@@ -255,18 +254,11 @@ fn watch(lab: &Lab) -> Html {
 }
 
 /// Renders a free step's target, and the reply to the try on screen or else the hint.
-fn target(
-    lab: &Lab,
-    captions: &Captions<'_>,
-    direction: &Direction,
-    view: &DirectedView,
-    is_hinted: bool,
-) -> (Html, Html) {
+fn target(lab: &Lab, captions: &Captions<'_>, spec: &StepSpec, view: &DirectedView, is_hinted: bool) -> (Html, Html) {
     let line = |label| formatted(&view.variables.fill(captions.line(label).unwrap_or_default()));
     let is_met = view.outcome.as_ref().is_some_and(|outcome| outcome.is_target_met);
     let content = html! { <p class={classes!("dr-target", is_met.then_some("is-met"))}><Glyph name={if is_met { "done" } else { "todo" }} /><span>{ line("target") }</span></p> };
-    let solution: Vec<_> =
-        direction.play.iter().flat_map(|play| &play.knobs).map(|knob| knob.solution.clone()).collect();
+    let solution: Vec<_> = spec.play.iter().flat_map(|play| &play.knobs).map(|knob| knob.solution.clone()).collect();
     let status = match &view.outcome {
         _ if is_hinted => {
             let lab = lab.clone();
@@ -278,7 +270,7 @@ fn target(
             let values = result_values(reply, &outcome.variables);
             html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ formatted(&outcome.variables.fill_known_sentences(reply)) }if !is_met { { " " }{ watch(lab) } }</> }
         }
-        None if has_moment(direction) && !less_motion() => {
+        None if has_moment(spec) && !less_motion() => {
             "While the try runs, press a button in the picture at the right moment.".into()
         }
         None => Html::default(),

@@ -1,6 +1,6 @@
 //! The controls that stand in the picture: a step's button, and the knobs that name a row.
 
-use lab_lessons::step::{Captions, Direction, Domain, Knob};
+use lab_lessons::step::{Captions, Domain, Knob, StepSpec};
 use lab_runtime::machine::Time;
 use lab_sim::goal::Value;
 use yew::prelude::*;
@@ -19,7 +19,7 @@ use crate::{
 pub(super) fn controls(
     lab: &Lab,
     captions: &Captions<'_>,
-    direction: &Direction,
+    spec: &StepSpec,
     view: &DirectedView,
     now: Time,
 ) -> (Vec<(String, Html)>, Option<Grip>) {
@@ -29,7 +29,7 @@ pub(super) fn controls(
     if view.is_borrowed {
         return (controls, grip);
     }
-    let Some(play) = &direction.play else {
+    let Some(play) = &spec.play else {
         let is_open = view.phase == StepPhase::Ready && !view.is_altered && view.faults.is_empty();
         let is_due = is_open && !view.is_predicting();
         let lab = lab.clone();

@@ -2,7 +2,7 @@
 
 use lab_lessons::{
     Lesson, Step, step,
-    step::{Captions, Direction, Domain, Knob},
+    step::{Captions, Domain, Knob, StepSpec},
 };
 use lab_sim::goal::Value;
 use web_sys::HtmlInputElement;
@@ -17,8 +17,8 @@ use crate::{
 /// A range with more values gets a slider instead of two buttons.
 const MAX_STEPPED: i64 = 8;
 
-pub(super) fn panel(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &DirectedView) -> Html {
-    let knobs = direction.play.iter().flat_map(|play| &play.knobs).enumerate();
+pub(super) fn panel(lab: &Lab, captions: &Captions<'_>, spec: &StepSpec, view: &DirectedView) -> Html {
+    let knobs = spec.play.iter().flat_map(|play| &play.knobs).enumerate();
     let knobs = knobs.filter(|(_, knob)| knob.on.is_none() || knob.is_moment());
     html! { <div class="dr-knobs" role="group" aria-label="Settings">{ for knobs.map(|(index, knob)| control(lab, captions, view, index, knob)) }</div> }
 }
@@ -141,7 +141,7 @@ fn Control(props: &ControlProps) -> Html {
 }
 
 pub(super) fn tries(captions: &Captions<'_>, step: &Step, view: &DirectedView) -> Html {
-    let play = step::of(step).and_then(|direction| direction.play.as_ref());
+    let play = step::of(step).and_then(|spec| spec.play.as_ref());
     let Some(play) = play.filter(|_| !view.tries.is_empty()) else { return Html::default() };
     let names = play.knobs.iter().map(|knob| captions.first("knob", &knob.name));
     let names = names.chain(play.figures.iter().map(|(name, _)| captions.first("figure", name)));

@@ -57,11 +57,11 @@ pub(super) fn Stage(props: &StageProps) -> Html {
     let snapshot = &props.snapshot;
     let onseek = Some(use_callback(lab.clone(), |to, lab| lab.seek_in_step(to)));
     let Some((course, lesson)) = snapshot.course.as_ref().zip(lab.lesson()) else { return Html::default() };
-    let (Some(view), Some(direction)) = (&course.directed, step::of(&lesson.steps[course.step])) else {
+    let (Some(view), Some(spec)) = (&course.directed, step::of(&lesson.steps[course.step])) else {
         return Html::default();
     };
     let captions = Captions::of(&lesson, course.step);
-    let (controls, grip) = hand::controls(&lab, &captions, direction, view, snapshot.now);
+    let (controls, grip) = hand::controls(&lab, &captions, spec, view, snapshot.now);
     let previous = view.tries.iter().rfind(|it| it.knobs != view.knobs);
     let previous = previous.map(|it| (format!("Try {}", it.number), it.picture.clone()));
     let picture = &view.picture;
@@ -71,15 +71,15 @@ pub(super) fn Stage(props: &StageProps) -> Html {
     let quiet: Vec<(String, String)> = quiet.collect();
     let about = course.about.clone().unwrap_or_default();
     // The highlights choose what a scene draws, so a borrowed picture keeps those of its own step.
-    let pictured = direction.lender.unwrap_or_else(|| step::pictured_step(&lesson, course.step));
+    let pictured = spec.lender.unwrap_or_else(|| step::pictured_step(&lesson, course.step));
     let parts = lesson.steps[pictured].scene.iter().flat_map(|it| &it.highlight);
     let highlights: Vec<Part> = parts.map(|part| Part::parse(&view.variables.fill(part))).collect();
     let scene = scene_row(snapshot, picture, &about, &highlights, props.pointed.as_ref());
-    let has_knobs = direction.play.is_some() && !view.is_borrowed;
+    let has_knobs = spec.play.is_some() && !view.is_borrowed;
     let children = html! {
         <>
             if view.is_unprepared && !view.is_borrowed { <p class="dr-unprepared"><Glyph name="info" />{ UNPREPARED }</p> }
-            if has_knobs { { knobs::panel(&lab, &captions, direction, view) } }
+            if has_knobs { { knobs::panel(&lab, &captions, spec, view) } }
         </>
     };
     let pointed = props.pointed.clone();

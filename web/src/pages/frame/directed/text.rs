@@ -43,7 +43,7 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
     let captions = Captions::of(&lesson, course.step);
     let step = &lesson.steps[course.step];
     let words = &lesson.words;
-    let is_free = step::of(step).is_some_and(|direction| direction.play.is_some());
+    let is_free = step::of(step).is_some_and(|spec| spec.play.is_some());
     let after = captions.after_key();
     let outcome =
         view.outcome.as_ref().filter(|it| words.has(&after) && !view.is_borrowed && (!is_free || it.is_target_met));

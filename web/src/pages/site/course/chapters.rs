@@ -9,8 +9,8 @@ use super::{
 use crate::{
     base::icon::Glyph,
     state::{
-        memory::{Memory, Status},
         path::{self, Stop},
+        saved::{SavedProgress, Status},
     },
 };
 
@@ -20,16 +20,16 @@ pub(super) fn chapters(
     next: Option<Stop>,
     opened: Option<usize>,
     on_open: &Callback<usize>,
-    memory: &Memory,
+    saved: &SavedProgress,
 ) -> Html {
     let has_next = |chapter: &PathChapter| next.is_some_and(|stop| contains(chapter, stop));
     let open = opened.or_else(|| path.chapters().position(has_next)).unwrap_or(0);
-    let action = resume_label(Some(path), memory);
+    let action = resume_label(Some(path), saved);
     let with_stops = |(index, chapter): (usize, &PathChapter)| {
         let stops = Vec::from_iter(path::stops(Some(path)).into_iter().filter(|stop| contains(chapter, *stop)));
         let is_open = index == open;
         let id = format!("co-chapter-{index}");
-        let row = |stop: &Stop| stop_row(*stop, (next == Some(*stop)).then_some(action), memory);
+        let row = |stop: &Stop| stop_row(*stop, (next == Some(*stop)).then_some(action), saved);
         html! {
             <>
                 <div class={classes!("ui-card", "co-chapter", is_open.then_some("is-open"))}>
@@ -41,7 +41,7 @@ pub(super) fn chapters(
                             </button>
                         </h2>
                         <p>{ chapter.question }</p>
-                        { chapter_progress(chapter, memory) }
+                        { chapter_progress(chapter, saved) }
                     </div>
                 </div>
                 <nav class="ui-card co-stops" {id} aria-label="Lessons" hidden={!is_open}><ol>{ for stops.iter().map(row) }</ol></nav>
@@ -59,13 +59,13 @@ fn contains(chapter: &PathChapter, stop: Stop) -> bool {
     chapter.lessons.contains(&lesson)
 }
 
-fn chapter_progress(chapter: &PathChapter, memory: &Memory) -> Html {
+fn chapter_progress(chapter: &PathChapter, saved: &SavedProgress) -> Html {
     let lessons = Vec::from_iter(chapter.lessons.iter().copied().filter_map(lab_lessons::entry));
     let stops = Vec::from_iter(lessons.iter().copied().map(Stop::Lesson));
-    let is_done = stops.iter().all(|stop| is_finished(stop.status(memory)));
+    let is_done = stops.iter().all(|stop| is_finished(stop.status(saved)));
     html! {
         <div class={classes!("co-path-foot", is_done.then_some("is-finished"))}>
-            { status_bar(&stops, memory) }
+            { status_bar(&stops, saved) }
             if is_done {
                 <small>{ status_icon(Status::Done) }{ "Done" }</small>
             } else {
@@ -76,12 +76,12 @@ fn chapter_progress(chapter: &PathChapter, memory: &Memory) -> Html {
 }
 
 /// Renders a lesson or challenge. The one to take next has a button with the label `action`.
-fn stop_row(stop: Stop, action: Option<&'static str>, memory: &Memory) -> Html {
-    let status = stop.status(memory);
+fn stop_row(stop: Stop, action: Option<&'static str>, saved: &SavedProgress) -> Html {
+    let status = stop.status(saved);
     let detail = match (stop, status) {
         (Stop::Lesson(lesson), Status::NotStarted) => format!("{} min", lesson.minutes),
         (Stop::Lesson(lesson), Status::InProgress) => {
-            format!("In progress, step {} of {}", memory.resume_step(lesson) + 1, lesson.steps)
+            format!("In progress, step {} of {}", saved.resume_step(lesson) + 1, lesson.steps)
         }
         (Stop::Lesson(_), _) => status_name(status).to_owned(),
         (Stop::Challenge(_), Status::Done) => "Solved".to_owned(),

@@ -6,7 +6,7 @@ use lab_common::id::NodeKind;
 use lab_lessons::{
     step,
     step::{
-        Direction, Opening, Outcome, Plan,
+        Opening, Outcome, Plan, StepSpec,
         picture::{Note, Picture, Tone},
     },
 };
@@ -15,7 +15,7 @@ use lab_runtime::{
     view::{Action, ClusterView, ProcessState},
 };
 
-use super::{Course, DirectedView, Director, StepPhase};
+use super::{Course, DirectedView, StepPhase, StepPlayer};
 
 /// A live cluster's view trails its events, so a step's picture follows the cluster for this long after the step ends.
 const SETTLING_MS: u64 = 2000;
@@ -38,23 +38,23 @@ impl Course {
         let lesson = &self.lesson;
         let progress = &self.progress;
         let is_done = !self.is_step_open();
-        let direction = step::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
-        let (Some(director), Some(direction)) = (&mut self.director, direction) else { return };
-        let (opening, ending) = director.live.entry(step).or_insert_with(|| (Opening::at(lesson, progress), None));
+        let spec = step::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
+        let (Some(step_player), Some(spec)) = (&mut self.step_player, spec) else { return };
+        let (opening, ending) = step_player.live.entry(step).or_insert_with(|| (Opening::at(lesson, progress), None));
         if ending.is_none() && self.stepper.has_started {
             opening.sample(lesson, progress);
         }
         let at = ending.as_ref().map_or(now, |ending| ending.at);
         if is_done && now.ms_since(at) <= SETTLING_MS {
             let picture = Rc::new(Plan::new(lesson, opening.clone(), progress).draw(lesson, progress, true));
-            let outcome = Outcome::of(lesson, direction, progress);
+            let outcome = Outcome::of(lesson, spec, progress);
             *ending = Some(LiveEnding { at, picture, outcome });
         }
     }
 
-    pub(super) fn live_view(&self, director: &Director) -> Option<DirectedView> {
+    pub(super) fn live_view(&self, step_player: &StepPlayer) -> Option<DirectedView> {
         let lesson = &self.lesson;
-        let (step, (opening, ending)) = director.live.iter().rfind(|(step, _)| **step <= self.progress.step)?;
+        let (step, (opening, ending)) = step_player.live.iter().rfind(|(step, _)| **step <= self.progress.step)?;
         let plan = Plan::new(lesson, opening.clone(), &self.progress);
         let view = match ending {
             Some(LiveEnding { picture, outcome, .. }) => DirectedView {
@@ -66,12 +66,12 @@ impl Course {
                 let mut picture = plan.draw(lesson, &self.progress, has_started);
                 // A live cluster cannot be held at a premise: a paused broker would be fenced while the learner reads.
                 // So the preparation runs with the button, and until then no callout may describe it.
-                let is_unprepared = !has_started && self.direction().is_some_and(Direction::has_preparation);
+                let is_unprepared = !has_started && self.spec().is_some_and(StepSpec::has_preparation);
                 // A result is not known before the ending.
                 let is_true = |note: &Note| note.tone == Tone::Plain && !is_unprepared;
                 picture.rows.iter_mut().for_each(|row| row.notes.retain(is_true));
                 let phase = if has_started { StepPhase::Started } else { StepPhase::Ready };
-                let faults = other_faults(self.progress.evidence.view(), &director.performed);
+                let faults = other_faults(self.progress.evidence.view(), &step_player.performed);
                 DirectedView { is_unprepared, faults, ..DirectedView::of(picture, phase, &plan, self) }
             }
         };

@@ -1,4 +1,4 @@
-//! Plays the reel of the take on screen, and keeps the cluster at that reel's time.
+//! Plays the reel of the run on screen, and keeps the cluster at that reel's time.
 
 use std::rc::Rc;
 
@@ -6,7 +6,7 @@ use lab_lessons::{
     Lesson,
     step::{
         picture::Picture,
-        reel::{PREMISE_MS, Reel},
+        scheduler::{PREMISE_MS, StepScheduler},
     },
 };
 use lab_picture::frame::{Frame, Pace};
@@ -24,91 +24,92 @@ pub(crate) struct Position {
 }
 
 impl Shown {
-    fn reel(&self, lesson: &Lesson) -> &Reel {
-        self.reel.get_or_init(|| Reel::new(lesson, &self.take))
+    fn scheduler(&self, lesson: &Lesson) -> &StepScheduler {
+        self.scheduler.get_or_init(|| StepScheduler::new(lesson, &self.run))
     }
 
     /// Returns the screen time, also if something else has moved the cluster to `now`.
     fn screen_at(&self, lesson: &Lesson, now: Time) -> f64 {
-        let reel = self.reel(lesson);
-        self.screen.unwrap_or_else(|| if now < self.take.ends_at() { reel.screen(now) } else { reel.length() })
+        let scheduler = self.scheduler(lesson);
+        self.screen.unwrap_or_else(|| if now < self.run.ends_at() { scheduler.screen(now) } else { scheduler.length() })
     }
 
     /// Leaves the reel if the cluster is no longer at its time.
     pub(super) fn follow(&mut self, now: Time) {
-        self.screen = self.screen.filter(|screen| self.reel.get().is_some_and(|reel| reel.time(*screen) == now));
+        self.screen =
+            self.screen.filter(|screen| self.scheduler.get().is_some_and(|scheduler| scheduler.time(*screen) == now));
     }
 }
 
 impl Course {
     fn shown_mut(&mut self) -> Option<&mut Shown> {
-        self.director.as_mut()?.shown.as_mut()
+        self.step_player.as_mut()?.shown.as_mut()
     }
 
     /// Moves to the screen time that `to` computes from the present one. Returns whether that is before the ending.
-    pub(super) fn wind(&mut self, backend: &mut Backend, to: &dyn Fn(&Reel, f64) -> f64) -> bool {
+    pub(super) fn wind(&mut self, backend: &mut Backend, to: &dyn Fn(&StepScheduler, f64) -> f64) -> bool {
         let lesson = self.lesson.clone();
         let Some(shown) = self.shown_mut().filter(|shown| shown.phase != StepPhase::Ready) else { return false };
-        let reel = shown.reel(&lesson);
-        let screen = to(reel, shown.screen_at(&lesson, backend.now()));
+        let scheduler = shown.scheduler(&lesson);
+        let screen = to(scheduler, shown.screen_at(&lesson, backend.now()));
 
-        backend.seek(reel.time(screen));
-        shown.screen = (screen < reel.length()).then_some(screen);
+        backend.seek(scheduler.time(screen));
+        shown.screen = (screen < scheduler.length()).then_some(screen);
         shown.screen.is_some()
     }
 
-    /// Plays the take from its premise, or without motion jumps to its ending. Returns whether playback should run.
-    pub(in super::super) fn start_take(&mut self, backend: &mut Backend) -> bool {
+    /// Plays the run from its premise, or without motion jumps to its ending. Returns whether playback should run.
+    pub(in super::super) fn start_step_run(&mut self, backend: &mut Backend) -> bool {
         let Some(shown) = self.shown().filter(|shown| shown.phase != StepPhase::Ready || self.may_start()) else {
             return false;
         };
-        let take = shown.take.clone();
+        let run = shown.run.clone();
         let phase = shown.phase;
-        self.show(backend, take.clone(), StepPhase::Started);
+        self.show(backend, run.clone(), StepPhase::Started);
         if let Some(shown) = self.shown_mut().filter(|_| phase == StepPhase::Done) {
             // The verdict stays while the learner watches again.
             shown.phase = StepPhase::Done;
         }
 
-        if less_motion() || take.starts_at() == take.ends_at() {
-            backend.seek(take.ends_at());
+        if less_motion() || run.starts_at() == run.ends_at() {
+            backend.seek(run.ends_at());
             return false;
         }
         self.wind(backend, &|_, _| 0.0)
     }
 
-    /// Advances the take by `elapsed_ms` of screen time. Returns whether playback should continue, or `None` if the
-    /// cluster on screen does not follow a take.
-    pub(in super::super) fn play_take(&mut self, backend: &mut Backend, elapsed_ms: f64) -> Option<bool> {
+    /// Advances the run by `elapsed_ms` of screen time. Returns whether playback should continue, or `None` if the
+    /// cluster on screen does not follow a run.
+    pub(in super::super) fn play_step_run(&mut self, backend: &mut Backend, elapsed_ms: f64) -> Option<bool> {
         let shown = self.shown().filter(|shown| !shown.is_altered && self.back_to.is_none())?;
-        if shown.phase == StepPhase::Ready || shown.screen.is_none() && backend.now() >= shown.take.ends_at() {
-            return Some(self.start_take(backend));
+        if shown.phase == StepPhase::Ready || shown.screen.is_none() && backend.now() >= shown.run.ends_at() {
+            return Some(self.start_step_run(backend));
         }
         Some(self.wind(backend, &|_, screen| screen + elapsed_ms))
     }
 
-    /// Returns `None` unless the cluster follows a take, and otherwise the pace while that is under way.
-    pub(in super::super) fn take_pace(&self) -> Option<Option<Pace>> {
+    /// Returns `None` unless the cluster follows a run, and otherwise the pace while that is under way.
+    pub(in super::super) fn step_pace(&self) -> Option<Option<Pace>> {
         let shown = self.shown().filter(|shown| !shown.is_altered && self.back_to.is_none())?;
-        Some(shown.screen.map(|screen| shown.reel(&self.lesson).pace(screen)))
+        Some(shown.screen.map(|screen| shown.scheduler(&self.lesson).pace(screen)))
     }
 
     pub(super) fn moving_view(&self, shown: &Shown) -> DirectedView {
         let lesson = &self.lesson;
-        let take = &shown.take;
+        let run = &shown.run;
         let now = self.progress.evidence.view().at;
         let has_started = shown.phase != StepPhase::Ready;
         let mut picture = shown.plan().draw(lesson, &self.progress, has_started);
         let mut position = Position { share: f64::from(u8::from(has_started)), ..Position::default() };
 
         // The ending needs no reel, so that the result of a try appears quickly.
-        if has_started && (shown.reel.get().is_some() || now < take.ends_at()) {
-            let reel = shown.reel(lesson);
-            position.share = shown.screen_at(lesson, now) / reel.length();
-            position.callouts = reel.callouts.iter().map(|screen| screen / reel.length()).collect();
+        if has_started && (shown.scheduler.get().is_some() || now < run.ends_at()) {
+            let scheduler = shown.scheduler(lesson);
+            position.share = shown.screen_at(lesson, now) / scheduler.length();
+            position.callouts = scheduler.callouts.iter().map(|screen| screen / scheduler.length()).collect();
             if let Some(screen) = shown.screen {
-                reel.animate(screen, &mut picture);
-                position.frame = Rc::new(reel.frame(screen, &picture, self.progress.evidence.view()));
+                scheduler.animate(screen, &mut picture);
+                position.frame = Rc::new(scheduler.frame(screen, &picture, self.progress.evidence.view()));
             }
         }
 
@@ -117,10 +118,10 @@ impl Course {
         if is_premise {
             picture = Picture::clone(&shown.premise);
         }
-        let mut view = DirectedView { position, ..DirectedView::of(picture, shown.phase, &take.plan, self) };
+        let mut view = DirectedView { position, ..DirectedView::of(picture, shown.phase, &run.plan, self) };
         if is_premise {
             view.surroundings =
-                Rc::new(take.plan.surroundings(lesson, &view.picture, take.premise.progress.evidence.view()));
+                Rc::new(run.plan.surroundings(lesson, &view.picture, run.premise.progress.evidence.view()));
         }
         view
     }
@@ -144,19 +145,19 @@ impl Lab {
         self.move_in_step(&|course, backend| {
             let Some(shown) = course.shown_mut() else { return };
             shown.screen = None;
-            backend.seek(to.clamp(shown.take.starts_at(), shown.take.ends_at()));
+            backend.seek(to.clamp(shown.run.starts_at(), shown.run.ends_at()));
         });
     }
 
     /// Moves to this `share` of the step's screen time.
     pub(crate) fn scrub_step(&self, share: f64) {
-        self.move_in_step(&|course, backend| _ = course.wind(backend, &|reel, _| share * reel.length()));
+        self.move_in_step(&|course, backend| _ = course.wind(backend, &|scheduler, _| share * scheduler.length()));
     }
 
     /// Moves to the next visible change, or to the previous one.
     pub(crate) fn step_through_changes(&self, is_later: bool) {
         self.move_in_step(&|course, backend| {
-            _ = course.wind(backend, &|reel, screen| reel.neighbour(screen, is_later))
+            _ = course.wind(backend, &|scheduler, screen| scheduler.neighbour(screen, is_later))
         });
     }
 }

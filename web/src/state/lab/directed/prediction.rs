@@ -4,14 +4,14 @@ use lab_lessons::{
     Variables,
     quiz::{AnswerOption, Question},
     step,
-    step::{Captions, Direction, Outcome},
+    step::{Captions, Outcome, StepSpec},
 };
 
-use super::{Course, Director, StepPhase};
+use super::{Course, StepPhase, StepPlayer};
 use crate::state::{
     backend::Backend,
     lab::asking::{ActiveQuestion, Phase},
-    memory::Answer,
+    saved::Answer,
 };
 
 impl Course {
@@ -19,20 +19,19 @@ impl Course {
     pub(in super::super) fn follow_prediction(&mut self, backend: &Backend) {
         let step = self.progress.step;
         let lesson = &self.lesson;
-        let direction = lesson.steps.get(step).and_then(step::of).filter(|it| it.is_prediction());
-        let (Some(director), Some(direction)) = (&mut self.director, direction) else { return };
-        let (opening, outcome, phase) = match (&director.shown, director.live.get(&step)) {
-            (Some(shown), _) => (&shown.take.plan.opening, Some(&shown.take.outcome), shown.phase),
+        let spec = lesson.steps.get(step).and_then(step::of).filter(|it| it.is_prediction());
+        let (Some(step_player), Some(spec)) = (&mut self.step_player, spec) else { return };
+        let (opening, outcome, phase) = match (&step_player.shown, step_player.live.get(&step)) {
+            (Some(shown), _) => (&shown.run.plan.opening, Some(&shown.run.outcome), shown.phase),
             (None, Some((opening, Some(ending)))) => (opening, Some(&ending.outcome), StepPhase::Done),
             (None, Some((opening, None))) if self.stepper.has_started => (opening, None, StepPhase::Started),
             (None, Some((opening, None))) => (opening, None, StepPhase::Ready),
             (None, None) => return,
         };
-        let compose = |choice: Option<&str>| {
-            question(&Captions::of(lesson, step), direction, &opening.variables, outcome, choice)
-        };
+        let compose =
+            |choice: Option<&str>| question(&Captions::of(lesson, step), spec, &opening.variables, outcome, choice);
 
-        let active = director.prediction.get_or_insert_with(|| {
+        let active = step_player.prediction.get_or_insert_with(|| {
             let note = Answer::of_prediction(&lesson.name, &lesson.steps[step].name, false);
             let stored = self.progress.evidence.learner.answers.get(&note.quiz).map(|(choice, _)| choice.as_str());
             let question = compose(stored);
@@ -54,20 +53,20 @@ impl Course {
         match phase {
             StepPhase::Ready => {}
             StepPhase::Started => active.phase = Phase::Playing,
-            StepPhase::Done if director.shown.is_some() => active.phase = Phase::Judged,
+            StepPhase::Done if step_player.shown.is_some() => active.phase = Phase::Judged,
             StepPhase::Done => active.decide(compose(choice.as_deref())),
         }
 
         let Some(choice) = choice.filter(|_| !active.is_open()) else { return };
         self.progress.answered(&active.name, &choice, active.is_right());
-        let ending = director.live.get(&step).and_then(|(_, ending)| ending.as_ref());
-        if director.shown.is_some() || ending.is_some_and(|ending| ending.is_settled(backend.now())) {
+        let ending = step_player.live.get(&step).and_then(|(_, ending)| ending.as_ref());
+        if step_player.shown.is_some() || ending.is_some_and(|ending| ending.is_settled(backend.now())) {
             active.record();
         }
     }
 }
 
-impl Director {
+impl StepPlayer {
     /// Removes the prediction. A verdict on a live cluster counts even if that has not settled yet.
     pub(super) fn close_prediction(&mut self) {
         if let Some(mut active) = self.prediction.take().filter(ActiveQuestion::is_judged) {
@@ -80,7 +79,7 @@ impl Director {
 /// cluster's timing allows, the learner's `choice` among them is the right one.
 fn question(
     captions: &Captions<'_>,
-    direction: &Direction,
+    spec: &StepSpec,
     premise: &Variables,
     outcome: Option<&Outcome>,
     choice: Option<&str>,
@@ -94,7 +93,7 @@ fn question(
     };
     Question {
         stem: premise.fill(captions.line("question").unwrap_or_default()),
-        options: captions.options(direction, premise).into_iter().map(option).collect(),
+        options: captions.options(spec, premise).into_iter().map(option).collect(),
         ..Question::default()
     }
 }

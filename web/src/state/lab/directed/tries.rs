@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use lab_lessons::{
     Lesson, step,
-    step::{Knob, Outcome, Surroundings, Take, picture::Picture},
+    step::{Knob, Outcome, StepRun, Surroundings, picture::Picture},
 };
 use lab_sim::goal::Value;
 
-use super::{super::Span, Course, Director, Lab, StepPhase};
+use super::{super::Span, Course, Lab, StepPhase, StepPlayer};
 use crate::state::backend::{Backend, Sim};
 
 pub(super) struct FreeStep {
@@ -35,17 +35,17 @@ impl Try {
     /// Earlier tries are not listed.
     pub(crate) const LISTED: usize = 3;
 
-    fn of(lesson: &Lesson, take: &Take, number: usize, knobs: Vec<Value>) -> Self {
-        let ending = &take.ending;
-        let picture = take.plan.draw(lesson, &ending.progress, true);
+    fn of(lesson: &Lesson, run: &StepRun, number: usize, knobs: Vec<Value>) -> Self {
+        let ending = &run.ending;
+        let picture = run.plan.draw(lesson, &ending.progress, true);
         Self {
-            step: take.step,
+            step: run.step,
             number,
             knobs,
-            outcome: take.outcome.clone(),
-            surroundings: Rc::new(take.plan.surroundings(lesson, &picture, ending.progress.evidence.view())),
+            outcome: run.outcome.clone(),
+            surroundings: Rc::new(run.plan.surroundings(lesson, &picture, ending.progress.evidence.view())),
             picture: Rc::new(picture),
-            span: (take.starts_at(), take.ends_at()),
+            span: (run.starts_at(), run.ends_at()),
             link: Sim::beginning_with(&ending.world, &ending.world).link(),
         }
     }
@@ -58,7 +58,7 @@ impl Try {
         for knob in knobs(lesson, step) {
             values.push(knob.exact_domain().parse(fields.next()?)?);
         }
-        Some(Self::of(lesson, &Take::of_try(lesson, step, &values).ok()?, number.into(), values))
+        Some(Self::of(lesson, &StepRun::of_try(lesson, step, &values).ok()?, number.into(), values))
     }
 }
 
@@ -77,7 +77,7 @@ fn stored_prefix(lesson: &Lesson, step: usize) -> String {
     format!("{}|", lesson.steps[step].name)
 }
 
-impl Director {
+impl StepPlayer {
     /// Returns the state of a free step, with the tries of an earlier visit.
     pub(super) fn free_step(&mut self, lesson: &Lesson, step: usize) -> &mut FreeStep {
         self.free.entry(step).or_insert_with(|| {
@@ -89,18 +89,18 @@ impl Director {
         })
     }
 
-    /// Adds the take on screen to the tries of its step, if that is a free one.
+    /// Adds the run on screen to the tries of its step, if that is a free one.
     pub(super) fn note_try(&mut self, lesson: &Lesson) {
-        let Some(take) = self.shown.as_ref().map(|shown| &shown.take) else { return };
-        let Some(FreeStep { knobs, tries }) = self.free.get_mut(&take.step).filter(|it| !it.knobs.is_empty()) else {
+        let Some(run) = self.shown.as_ref().map(|shown| &shown.run) else { return };
+        let Some(FreeStep { knobs, tries }) = self.free.get_mut(&run.step).filter(|it| !it.knobs.is_empty()) else {
             return;
         };
-        tries.push(Try::of(lesson, take, tries.last().map_or(1, |last| last.number + 1), knobs.clone()));
+        tries.push(Try::of(lesson, run, tries.last().map_or(1, |last| last.number + 1), knobs.clone()));
         if tries.len() > Try::LISTED + 1 {
             tries.remove(usize::from(!tries[1].outcome.is_target_met));
         }
 
-        let prefix = stored_prefix(lesson, take.step);
+        let prefix = stored_prefix(lesson, run.step);
         self.stored_tries.retain(|line| !line.starts_with(&prefix));
         for it in tries {
             let values = Vec::from_iter(it.knobs.iter().map(ToString::to_string)).join("|");
@@ -113,7 +113,8 @@ impl Course {
     /// Whether `values` change a setting of a step whose moment has not been chosen. They have no result yet.
     fn awaits_moment(&self, values: &[Value]) -> bool {
         let step = self.progress.step;
-        let is_new = self.director.as_ref().and_then(|it| it.free.get(&step)).is_some_and(|free| free.knobs != values);
+        let is_new =
+            self.step_player.as_ref().and_then(|it| it.free.get(&step)).is_some_and(|free| free.knobs != values);
         is_new
             && knobs(&self.lesson, step)
                 .iter()
@@ -124,16 +125,16 @@ impl Course {
     /// Shows the run with these `values` of the knobs. If it cannot run, the knobs stay as they were.
     fn show_try(&mut self, backend: &mut Backend, values: Vec<Value>, phase: StepPhase) -> Result<(), String> {
         let step = self.progress.step;
-        let Some(director) = &mut self.director else { return Ok(()) };
-        let shown = director.shown.as_ref().map(|shown| shown.take.clone());
-        let free = director.free_step(&self.lesson, step);
-        let take = match shown.filter(|take| take.step == step && free.knobs == values) {
-            Some(take) => take,
-            None => Rc::new(Take::of_try(&self.lesson, step, &values)?),
+        let Some(step_player) = &mut self.step_player else { return Ok(()) };
+        let shown = step_player.shown.as_ref().map(|shown| shown.run.clone());
+        let free = step_player.free_step(&self.lesson, step);
+        let run = match shown.filter(|run| run.step == step && free.knobs == values) {
+            Some(run) => run,
+            None => Rc::new(StepRun::of_try(&self.lesson, step, &values)?),
         };
 
         free.knobs = values;
-        self.show(backend, take, phase);
+        self.show(backend, run, phase);
         Ok(())
     }
 }
@@ -147,7 +148,7 @@ impl Lab {
                     return course.show_try(backend, values, StepPhase::Ready).map(|()| false);
                 }
                 course.show_try(backend, values, StepPhase::Done)?;
-                course.director.iter_mut().filter(|_| is_final).for_each(|it| it.note_try(&course.lesson));
+                course.step_player.iter_mut().filter(|_| is_final).for_each(|it| it.note_try(&course.lesson));
                 Ok(false)
             })
         });
@@ -158,7 +159,7 @@ impl Lab {
         let values = self.read(|state| {
             let course = state.course.as_ref()?;
             let step = course.progress.step;
-            let pairs = knobs(&course.lesson, step).iter().zip(&course.director.as_ref()?.free.get(&step)?.knobs);
+            let pairs = knobs(&course.lesson, step).iter().zip(&course.step_player.as_ref()?.free.get(&step)?.knobs);
             Some(pairs.map(|(knob, value)| if knob.is_moment() { &knob.start } else { value }.clone()).collect())
         });
         values.into_iter().for_each(|values| self.play_try(values, false));
@@ -171,9 +172,9 @@ impl Lab {
                 let now = backend.now();
                 course.show_try(backend, values, StepPhase::Started)?;
                 Ok(if continues {
-                    course.wind(backend, &|reel, _| reel.screen(now))
+                    course.wind(backend, &|scheduler, _| scheduler.screen(now))
                 } else {
-                    course.start_take(backend)
+                    course.start_step_run(backend)
                 })
             })
         });

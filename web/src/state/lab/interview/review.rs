@@ -8,7 +8,7 @@ use lab_lessons::{
     Kind, Lesson, answers, cluster_quiz,
     interview::{Item, Round, Turn},
     step,
-    step::Direction,
+    step::StepSpec,
 };
 
 use super::Interview;
@@ -17,7 +17,7 @@ use crate::{
     state::{
         backend::{Backend, Session, Sim},
         lab::{Lab, course::Course, open::SEED},
-        memory::{Answer, HIDDEN_FAULT, InterviewAttempt, Memory, Origin, SavedPosition, level_gap},
+        saved::{Answer, HIDDEN_FAULT, InterviewAttempt, Origin, SavedPosition, SavedProgress, level_gap},
     },
 };
 
@@ -27,7 +27,7 @@ const RELATED: &str = "Review, with a related question";
 impl Lab {
     /// Opens `#review=PLACE`. `sandbox` is the cluster until a question replaces it.
     pub(in crate::state::lab) fn open_review(sandbox: Backend, place: &str) -> (Self, Option<String>) {
-        let reviewed = Memory::load().reviewed(&Review::of(place));
+        let reviewed = SavedProgress::load().reviewed(&Review::of(place));
         let lab = Self::new(sandbox);
         let open = reviewed.iter().filter(|answer| answers::get(&answer.quiz).is_some());
         let open = Vec::from_iter(open.map(|answer| Turn::Open { open: answer.quiz.clone() }));
@@ -103,7 +103,7 @@ fn of_prediction(answer: &Answer) -> Option<Lab> {
     let name = answer.step()?;
     let lesson = lab_lessons::lesson(&answer.lesson).ok()?;
     let step = lesson.steps.iter().find(|step| step.name == name)?;
-    if !step::of(step).is_some_and(Direction::is_prediction) {
+    if !step::of(step).is_some_and(StepSpec::is_prediction) {
         return None;
     }
 

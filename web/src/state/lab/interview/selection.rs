@@ -15,7 +15,7 @@ use crate::{
     state::{
         lab::Lab,
         library::{self, Loading},
-        memory::{Clock, InterviewAttempt, Memory, SOLID, level_gap},
+        saved::{Clock, InterviewAttempt, SOLID, SavedProgress, level_gap},
     },
 };
 
@@ -37,7 +37,8 @@ impl Lab {
 
     fn begin(&self, options: InterviewOptions, select: Select, has_clock: bool, report: Callback<Loading>) {
         let lab = self.clone();
-        let options = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..options };
+        let options =
+            InterviewOptions { seed: luck::seed(), due: SavedProgress::load().due(js_sys::Date::now()), ..options };
         report.emit(Loading::Files { done: 0, of: 1 });
         spawn_local(async move {
             let rounds = match download(&options, select, &report).await {
@@ -81,10 +82,10 @@ fn interview_turns(options: &InterviewOptions) -> Vec<Turn> {
 /// Selects [`SOLID`] marked questions and an open one from each topic. Missed ideas come first, then the questions nearest
 /// to the level, and among those the ones that the learner has not seen. A question that would not count comes last.
 fn practice_turns(options: &InterviewOptions) -> Vec<Turn> {
-    let memory = Memory::load();
+    let saved = SavedProgress::load();
     let now_ms = js_sys::Date::now();
     let rank = |concept: &str, level: &str| {
-        let latest = memory.latest(concept);
+        let latest = saved.latest(concept);
         (latest.is_none_or(|it| it.right), level_gap(level, &options.level), latest.is_some(), luck::seed())
     };
 
@@ -95,7 +96,7 @@ fn practice_turns(options: &InterviewOptions) -> Vec<Turn> {
         for lesson in entries.filter_map(|entry| lab_lessons::lesson(entry.name).ok()) {
             for template in lesson.quizzes.iter().filter(|template| template.kind != Kind::Words) {
                 let round = Box::new(Round::of(&lesson, template, lesson.seed));
-                let mut own = memory.answers.iter().filter(|it| it.quiz == template.name && it.lesson == lesson.name);
+                let mut own = saved.answers.iter().filter(|it| it.quiz == template.name && it.lesson == lesson.name);
                 let is_retry = own.any(|it| it.is_fresh_mistake(now_ms));
                 marked.push(((is_retry, rank(&template.concept, &template.level)), Turn::Computed(round)));
             }

@@ -5,14 +5,13 @@ use std::cell::Cell;
 use gloo::timers::callback::Timeout;
 use lab_lessons::cluster_quiz::{self, History, Preferences};
 
-use super::{Mystery, QuizStage, State};
+use super::{HiddenFault, QuizStage, State};
 use crate::{
     base::luck,
     state::{
         lab::Lab,
-        library,
-        memory::{HIDDEN_FAULT, Memory},
-        model,
+        library, model,
+        saved::{HIDDEN_FAULT, SavedProgress},
     },
 };
 
@@ -43,7 +42,7 @@ impl State {
         self.playback.pause();
         match quiz.pose(&self.backend, preferences) {
             Ok(true) => {}
-            Ok(false) => match Mystery::select(&self.backend, preferences.seed) {
+            Ok(false) => match HiddenFault::select(&self.backend, preferences.seed) {
                 Ok(_) => quiz.stage = QuizStage::Exhausted,
                 Err(why) => quiz.withdraw(&format!("There is nothing more to ask until this cluster changes. {why}")),
             },
@@ -86,7 +85,7 @@ impl Lab {
         Preferences {
             seed,
             kind,
-            due: Memory::load().due(js_sys::Date::now()),
+            due: SavedProgress::load().due(js_sys::Date::now()),
             diagnosis: Some(self.present_diagnosis()),
         }
     }

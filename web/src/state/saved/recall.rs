@@ -6,10 +6,10 @@ use chrono::DateTime;
 use lab_common::{order::Order, sorted::SortedMap};
 use rs_fsrs::{Card, FSRS, Rating};
 
-use super::{Answer, Memory};
+use super::{Answer, SavedProgress};
 use crate::base::route::Review;
 
-impl Memory {
+impl SavedProgress {
     /// Returns the concepts that the learner should review at `now_ms` (Unix milliseconds), each with an urgency score.
     /// The score is highest if the learner's last answer was confident but wrong. Next come other wrong answers, then
     /// correct answers that may have been forgotten.
@@ -80,11 +80,11 @@ mod tests {
             answer("epochs", DAY_MS, false, true),
             answer("offsets", DAY_MS, true, true),
         ];
-        let memory = Memory { answers, ..Memory::default() };
-        let soon = memory.due(DAY_MS + 120_000.0);
+        let saved = SavedProgress { answers, ..SavedProgress::default() };
+        let soon = saved.due(DAY_MS + 120_000.0);
         assert_eq!(soon.keys().collect::<Vec<_>>(), ["epochs", "keys"]);
         assert!(soon["epochs"] > soon["keys"]);
-        let later = memory.due(60.0 * DAY_MS);
+        let later = saved.due(60.0 * DAY_MS);
         assert!(later["offsets"] > 1 && later["offsets"] < later["keys"], "{later:?}");
     }
 
@@ -95,12 +95,14 @@ mod tests {
             missed: missed.iter().map(|point| (*point).into()).collect(),
             ..answer("Q001", at_ms, missed.is_empty(), false)
         };
-        let mut memory =
-            Memory { answers: vec![open(1.0, &["replay", "pull"]), open(2.0, &["pull"])], ..Memory::default() };
-        let (restored, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
+        let mut saved = SavedProgress {
+            answers: vec![open(1.0, &["replay", "pull"]), open(2.0, &["pull"])],
+            ..SavedProgress::default()
+        };
+        let (restored, _) = SavedProgress::from_file(&saved.to_file()).expect("the file is readable");
         assert_eq!(restored.missed_points("Q001"), ["pull"]);
         assert!(restored.missed_points("Q002").is_empty());
-        memory.answers.push(open(3.0, &[]));
-        assert!(memory.missed_points("Q001").is_empty());
+        saved.answers.push(open(3.0, &[]));
+        assert!(saved.missed_points("Q001").is_empty());
     }
 }

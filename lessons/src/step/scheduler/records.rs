@@ -95,7 +95,7 @@ impl Context<'_> {
         let source = self.column(at, partition, frame.sender, offset).or_else(shelved);
 
         let consumer = self.after(at).view.consumers().find(|consumer| consumer.id == reader)?;
-        let shelf = self.take.plan.cast.shelf_of(reader, consumer.group_id.as_ref());
+        let shelf = self.run.plan.cast.shelf_of(reader, consumer.group_id.as_ref());
         let to = match (self.lane(at, partition, reader), shelf) {
             // A consumer drops an aborted record by itself, so that one travels too (`CompletedFetch`).
             (Some((lane, _)), _) => self.place(lane, Spot::Column(offset)),
@@ -191,7 +191,7 @@ impl Context<'_> {
             let [pile, member] = [&queue.name, &queue.reader.part].map(|item| row.place(Spot::Item(item.clone())));
             if transfer.channel == Channel::Write {
                 let has_log =
-                    self.take.plan.rows.iter().flat_map(|row| &row.columns).any(|it| it.0.topic == group.topic);
+                    self.run.plan.rows.iter().flat_map(|row| &row.columns).any(|it| it.0.topic == group.topic);
                 return (!has_log).then(|| [self.process(transfer.sent_at, transfer.sender), pile]);
             }
 

@@ -4,7 +4,7 @@ use lab_common::sorted::SortedSet;
 use lab_lessons::{Entry, answers, cluster_quiz, entry, interview::Item};
 use serde::{Deserialize, Serialize};
 
-use super::{MAX_STORED_ANSWERS, Memory};
+use super::{MAX_STORED_ANSWERS, SavedProgress};
 
 /// The name under which answers to "Find the fault" are stored, as a kind of the bank.
 pub(crate) const HIDDEN_FAULT: &str = "hidden-fault";
@@ -154,7 +154,7 @@ impl Answer {
     }
 }
 
-impl Memory {
+impl SavedProgress {
     /// Evicts the answers beyond the limit, and the details that no review needs.
     pub(super) fn limit_answers(&mut self) {
         // An imported file may have too many answers to compare them all.
@@ -213,24 +213,24 @@ mod tests {
 
     #[test]
     fn repeated_answers_and_the_oldest_clusters_are_evicted_first() {
-        let mut memory = Memory { answers: (0..3).map(with_details).collect(), ..Memory::default() };
-        memory.answers.extend(vec![answer("keys", 9, true); MAX_STORED_ANSWERS]);
-        memory.limit_answers();
+        let mut saved = SavedProgress { answers: (0..3).map(with_details).collect(), ..SavedProgress::default() };
+        saved.answers.extend(vec![answer("keys", 9, true); MAX_STORED_ANSWERS]);
+        saved.limit_answers();
 
-        assert_eq!(memory.answers.len(), MAX_STORED_ANSWERS);
-        let kept = Vec::from_iter(memory.answers[..3].iter().map(|it| (&*it.stem, it.origin.is_some())));
+        assert_eq!(saved.answers.len(), MAX_STORED_ANSWERS);
+        let kept = Vec::from_iter(saved.answers[..3].iter().map(|it| (&*it.stem, it.origin.is_some())));
         assert_eq!(kept, [("Why?", false), ("Why?", true), ("Why?", true)]);
     }
 
     #[test]
     fn a_file_keeps_the_details_and_does_not_repeat_a_corrected_answer() {
-        let mut memory = Memory { answers: vec![with_details(0)], ..Memory::default() };
-        let (file, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
-        assert_eq!(file, memory);
+        let mut saved = SavedProgress { answers: vec![with_details(0)], ..SavedProgress::default() };
+        let (file, _) = SavedProgress::from_file(&saved.to_file()).expect("the file is readable");
+        assert_eq!(file, saved);
 
-        memory.answers.push(Answer { at_ms: 1.0, ..answer("cluster", 0, true) });
-        memory.limit_answers();
-        memory.add(file);
-        assert_eq!(Vec::from_iter(memory.answers.iter().map(|it| it.origin.is_some())), [false, false]);
+        saved.answers.push(Answer { at_ms: 1.0, ..answer("cluster", 0, true) });
+        saved.limit_answers();
+        saved.add(file);
+        assert_eq!(Vec::from_iter(saved.answers.iter().map(|it| it.origin.is_some())), [false, false]);
     }
 }

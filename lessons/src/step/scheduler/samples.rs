@@ -1,4 +1,4 @@
-//! Replays a take, and draws its picture at the instants of its events.
+//! Replays a run, and draws its picture at the instants of its events.
 //!
 //! The samples say where a part stands and when the picture changes. They never decide that something was sent.
 
@@ -14,7 +14,7 @@ use super::trace::Entry;
 use crate::{
     format::model::Lesson,
     run::{fork, progress::Progress},
-    step::{RowKind, Take, picture::Picture},
+    step::{RowKind, StepRun, picture::Picture},
 };
 
 /// The most instants of one kind. Drawing a picture takes about a millisecond.
@@ -35,10 +35,10 @@ pub(super) struct Sample {
 }
 
 /// Returns the sample of the premise, and one for each instant from then to the ending.
-pub(super) fn draw(lesson: &Lesson, take: &Take, entries: &[Entry<'_>]) -> Vec<Sample> {
-    let of_pins = pin_instants(take, entries);
+pub(super) fn draw(lesson: &Lesson, run: &StepRun, entries: &[Entry<'_>]) -> Vec<Sample> {
+    let of_pins = pin_instants(run, entries);
     let of_scenes = instants_of(entries, changes_scene);
-    let mut previous = take.starts_at();
+    let mut previous = run.starts_at();
     let mut sample = |progress: &Progress, has_started: bool| {
         let view = progress.evidence.view().clone();
         let at = view.at;
@@ -46,29 +46,29 @@ pub(super) fn draw(lesson: &Lesson, take: &Take, entries: &[Entry<'_>]) -> Vec<S
         previous = at;
         Sample {
             at,
-            picture: take.plan.draw(lesson, progress, has_started),
+            picture: run.plan.draw(lesson, progress, has_started),
             view,
-            is_exact: next_of_pins == Some(&at) || at == take.starts_at(),
+            is_exact: next_of_pins == Some(&at) || at == run.starts_at(),
             changes_scene: of_scenes.binary_search(&at).is_ok(),
         }
     };
 
-    let mut replay = timeline::beginning_with(take.premise.world.clone(), take.ending.world.actions().to_vec());
-    let mut progress = take.premise.progress.clone();
+    let mut replay = timeline::beginning_with(run.premise.world.clone(), run.ending.world.actions().to_vec());
+    let mut progress = run.premise.progress.clone();
     let mut samples = vec![sample(&progress, false)];
-    for at in instants(lesson, take, entries, &of_pins) {
+    for at in instants(lesson, run, entries, &of_pins) {
         replay.seek(at);
         fork::observe(replay.world(), &mut progress.evidence);
         samples.push(sample(&progress, true));
     }
-    samples.push(sample(&take.ending.progress, true));
+    samples.push(sample(&run.ending.progress, true));
     samples
 }
 
-fn instants(lesson: &Lesson, take: &Take, entries: &[Entry<'_>], of_pins: &[Time]) -> Vec<Time> {
-    let start = take.starts_at();
-    let end = take.ends_at();
-    let plan = &take.plan;
+fn instants(lesson: &Lesson, run: &StepRun, entries: &[Entry<'_>], of_pins: &[Time]) -> Vec<Time> {
+    let start = run.starts_at();
+    let end = run.ends_at();
+    let plan = &run.plan;
     let mut all = Vec::new();
     let mut add = |mut times: Vec<Time>| {
         times.retain(|at| (start..end).contains(at));
@@ -76,13 +76,13 @@ fn instants(lesson: &Lesson, take: &Take, entries: &[Entry<'_>], of_pins: &[Time
     };
 
     add(of_pins.to_vec());
-    add(instants_of(entries, |kind| has_column(take, kind)));
+    add(instants_of(entries, |kind| has_column(run, kind)));
     add(instants_of(entries, is_decisive));
     add(plan.rows.iter().flat_map(|row| &row.notes).map(|note| note.at).collect());
     add((0..EVEN_INSTANTS).map(|count| Time(start.0 + (end.0 - start.0) * count / EVEN_INSTANTS)).collect());
 
-    let scope = plan.opening.variables.scope(&take.ending.progress.evidence);
-    for row in &plan.opening.direction(lesson).rows {
+    let scope = plan.opening.variables.scope(&run.ending.progress.evidence);
+    for row in &plan.opening.spec(lesson).rows {
         let RowKind::Messages { hops, .. } = &row.kind else { continue };
         for hop in hops {
             add(occurrences(&hop.at, &scope).unwrap_or_default().iter().map(|fact| fact.at).collect());
@@ -105,11 +105,11 @@ fn instants_of(entries: &[Entry<'_>], matches: impl Fn(&EventKind) -> bool) -> V
 }
 
 /// Returns the instants of the events that can move a pin of a drawn log.
-fn pin_instants(take: &Take, entries: &[Entry<'_>]) -> Vec<Time> {
+fn pin_instants(run: &StepRun, entries: &[Entry<'_>]) -> Vec<Time> {
     let mut times = Vec::new();
     let mut committed_at = None;
     for Entry { event, .. } in entries {
-        let mut columns = take.plan.rows.iter().filter_map(|row| row.columns.as_ref());
+        let mut columns = run.plan.rows.iter().filter_map(|row| row.columns.as_ref());
         let has_row = columns.any(|(partition, _)| Some(partition) == event.kind.partition());
         let moves_pin = match &event.kind {
             EventKind::HighWatermark { partition, as_leader: true, .. } if !is_drawn(partition) => {
@@ -134,7 +134,7 @@ fn pin_instants(take: &Take, entries: &[Entry<'_>]) -> Vec<Time> {
 }
 
 /// Whether the event is about a record that has a column.
-fn has_column(take: &Take, kind: &EventKind) -> bool {
+fn has_column(run: &StepRun, kind: &EventKind) -> bool {
     let (first, last) = match kind {
         EventKind::Appended { base_offset: first, last_offset: last, .. }
         | EventKind::RecordsRead { from: first, to: last, .. } => (*first, *last),
@@ -145,7 +145,7 @@ fn has_column(take: &Take, kind: &EventKind) -> bool {
             return matches!(kind, EventKind::Pipeline(PipelineEvent::Inserted { .. } | PipelineEvent::RowRead { .. }));
         }
     };
-    let mut columns = take.plan.rows.iter().filter_map(|row| row.columns.as_ref());
+    let mut columns = run.plan.rows.iter().filter_map(|row| row.columns.as_ref());
     columns.any(|(partition, axis)| Some(partition) == kind.partition() && first <= axis.end && last >= axis.first)
 }
 

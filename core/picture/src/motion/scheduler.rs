@@ -23,7 +23,7 @@ pub enum Source {
     Real,
 }
 
-pub struct Film {
+pub struct LiveScheduler {
     /// The transfers that the picture can draw. A change applies to later events.
     pub focus: Focus,
     /// Whether the user plays the film faster than usual, and so does not want to wait for routine records.
@@ -45,7 +45,7 @@ pub struct Film {
     pub(super) reading: Reading,
 }
 
-impl Film {
+impl LiveScheduler {
     pub fn new(source: Source) -> Self {
         let rate = if let Source::Simulated { rate } = source { rate } else { 1 };
         Self {

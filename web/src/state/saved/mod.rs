@@ -43,7 +43,7 @@ const MAX_STORED_ANSWERS: usize = 1200;
 const MAX_STORED_PLACES: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct Memory {
+pub struct SavedProgress {
     /// Progress by lesson name.
     pub lessons: SortedMap<String, LessonProgress>,
     /// The learner's answers to questions of every kind, oldest first. Reviews are scheduled from them.
@@ -151,28 +151,28 @@ pub struct SavedPosition {
 
 impl SavedPosition {
     pub fn load(lesson: &str) -> Option<Self> {
-        Memory::load().places.remove(lesson)
+        SavedProgress::load().places.remove(lesson)
     }
 
     pub fn store(&self) {
-        let mut memory = Memory::load();
-        memory.places.insert(self.lesson.clone(), Self { at_ms: js_sys::Date::now(), ..self.clone() });
-        memory.evict_oldest();
-        memory.store();
+        let mut saved = SavedProgress::load();
+        saved.places.insert(self.lesson.clone(), Self { at_ms: js_sys::Date::now(), ..self.clone() });
+        saved.evict_oldest();
+        saved.store();
     }
 
     pub fn remove(lesson: &str) {
-        let mut memory = Memory::load();
-        memory.places.remove(lesson);
-        memory.store();
+        let mut saved = SavedProgress::load();
+        saved.places.remove(lesson);
+        saved.store();
     }
 }
 
-impl Memory {
+impl SavedProgress {
     pub fn load() -> Self {
-        let (mut memory, mut unreadable) = Self::read_stored();
-        memory.unreadable.append(&mut unreadable);
-        memory
+        let (mut saved, mut unreadable) = Self::read_stored();
+        saved.unreadable.append(&mut unreadable);
+        saved
     }
 
     fn read_stored() -> (Self, Vec<Unreadable>) {
@@ -210,9 +210,9 @@ impl Memory {
 
     /// Saves `attempt` to local storage as the current practice interview. `None` removes the stored interview.
     pub fn save_attempt(attempt: Option<InterviewAttempt>) {
-        let memory = Self::load();
-        if memory.attempt != attempt {
-            Self { attempt, ..memory }.store();
+        let saved = Self::load();
+        if saved.attempt != attempt {
+            Self { attempt, ..saved }.store();
         }
     }
 
@@ -276,9 +276,9 @@ impl Memory {
     }
 
     pub fn lesson(name: &str, now: LessonProgress) {
-        let mut memory = Self::load();
-        if memory.note_progress(name, now) {
-            memory.store();
+        let mut saved = Self::load();
+        if saved.note_progress(name, now) {
+            saved.store();
         }
     }
 
@@ -296,17 +296,17 @@ impl Memory {
     }
 
     pub(crate) fn solved(challenge: &str) {
-        let mut memory = Self::load();
-        if memory.challenges.insert(challenge.into()) {
-            memory.store();
+        let mut saved = Self::load();
+        if saved.challenges.insert(challenge.into()) {
+            saved.store();
         }
     }
 
     pub fn answered(answer: Answer) {
-        let mut memory = Self::load();
-        memory.answers.push(answer);
-        memory.evict_oldest();
-        memory.store();
+        let mut saved = Self::load();
+        saved.answers.push(answer);
+        saved.evict_oldest();
+        saved.store();
     }
 }
 
@@ -315,24 +315,24 @@ impl Memory {
 pub fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {
-        let (mut memory, _) = text(field).map(|text| Memory::read(&text)).unwrap_or_default();
-        let left = address.strip_prefix("#lesson=").and_then(|lesson| memory.places.remove(lesson));
-        (left.map(|left| SavedPosition { at_ms: 0.0, ..left }), memory.attempt.filter(|_| address == "#interview"))
+        let (mut saved, _) = text(field).map(|text| SavedProgress::read(&text)).unwrap_or_default();
+        let left = address.strip_prefix("#lesson=").and_then(|lesson| saved.places.remove(lesson));
+        (left.map(|left| SavedPosition { at_ms: 0.0, ..left }), saved.attempt.filter(|_| address == "#interview"))
     };
     text("key").as_deref() == Some(KEY) && place("oldValue") != place("newValue")
 }
 
 /// A hook that returns the learner's stored progress, and re-renders when another tab or an import changes it.
 #[hook]
-pub fn use_memory() -> Memory {
-    let memory = use_state(Memory::load);
+pub fn use_saved_progress() -> SavedProgress {
+    let saved = use_state(SavedProgress::load);
     {
-        let set = memory.setter();
+        let set = saved.setter();
         use_effect_with((), move |()| {
             let window = web_sys::window().expect("a page has a window");
-            let listener = EventListener::new(&window, CHANGED, move |_| set.set(Memory::load()));
+            let listener = EventListener::new(&window, CHANGED, move |_| set.set(SavedProgress::load()));
             move || drop(listener)
         });
     }
-    (*memory).clone()
+    (*saved).clone()
 }

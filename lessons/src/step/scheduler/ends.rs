@@ -17,7 +17,7 @@ use super::{Cue, samples::Sample, trace::Entry};
 use crate::{
     format::model::Lesson,
     step::{
-        Take,
+        StepRun,
         cast::Holder,
         marks,
         picture::{Axis, Body, Heading, Hop, Row, Tile, TileKind, Tone},
@@ -31,7 +31,7 @@ const MAX_SHELF_TRANSFERS: usize = 14;
 
 pub(super) struct Context<'a> {
     pub lesson: &'a Lesson,
-    pub take: &'a Take,
+    pub run: &'a StepRun,
     pub entries: &'a [Entry<'a>],
     pub samples: &'a [Sample],
     /// The partition that a scene shows.
@@ -39,9 +39,9 @@ pub(super) struct Context<'a> {
 }
 
 impl<'a> Context<'a> {
-    pub fn new(lesson: &'a Lesson, take: &'a Take, entries: &'a [Entry<'a>], samples: &'a [Sample]) -> Self {
-        let about = take.premise.progress.about(lesson).unwrap_or_default();
-        Self { lesson, take, entries, samples, about }
+    pub fn new(lesson: &'a Lesson, run: &'a StepRun, entries: &'a [Entry<'a>], samples: &'a [Sample]) -> Self {
+        let about = run.premise.progress.about(lesson).unwrap_or_default();
+        Self { lesson, run, entries, samples, about }
     }
 
     /// Returns every flight that the step's picture can draw.
@@ -55,10 +55,10 @@ impl<'a> Context<'a> {
             self.add_system(entry, &mut cues);
             self.add_tiers(entry, &mut cues);
         }
-        cues.retain(|cue| (self.take.starts_at()..=self.take.ends_at()).contains(&cue.at));
+        cues.retain(|cue| (self.run.starts_at()..=self.run.ends_at()).contains(&cue.at));
 
         for (row, _) in
-            self.take.plan.rows.iter().zip(&self.take.plan.cast.holders).filter(|(_, holder)| holder.is_some())
+            self.run.plan.rows.iter().zip(&self.run.plan.cast.holders).filter(|(_, holder)| holder.is_some())
         {
             let mut landing: Vec<&mut Cue> =
                 cues.iter_mut().filter(|it| it.flight.to.spot_in(&row.id).is_some()).collect();
@@ -81,7 +81,7 @@ impl<'a> Context<'a> {
     }
 
     pub fn place(&self, row: usize, spot: Spot) -> Place {
-        Place::Row(self.take.plan.rows[row].id.clone(), spot)
+        Place::Row(self.run.plan.rows[row].id.clone(), spot)
     }
 
     /// Returns the place of a node or client just before the instant `at`.
@@ -91,7 +91,7 @@ impl<'a> Context<'a> {
 
     /// Returns the index, the source and the columns of each row about the records of `partition`.
     pub fn rows_of(&self, partition: &TopicPartition) -> impl Iterator<Item = (usize, &'a Source, Axis)> {
-        let rows = self.take.plan.rows.iter().enumerate();
+        let rows = self.run.plan.rows.iter().enumerate();
         rows.filter_map(move |(index, row)| {
             Some((index, &row.source, row.columns.as_ref().filter(|it| it.0 == *partition)?.1))
         })
@@ -129,14 +129,14 @@ impl<'a> Context<'a> {
     }
 
     pub fn shelf(&self, holder: &Holder) -> Option<usize> {
-        self.take.plan.cast.shelf(holder)
+        self.run.plan.cast.shelf(holder)
     }
 
     /// Returns the place on a shelf at which `tile` lands at the instant `at`: its own, its key's, or the next free one.
     pub fn landing(&self, at: Time, row: usize, tile: &Tile) -> Place {
         let [before, after, ending] =
             [self.before(at), self.after(at), self.after(Time::MAX)].map(|it| tiles(&it.picture.rows[row]));
-        let column = match self.take.plan.cast.holders[row] {
+        let column = match self.run.plan.cast.holders[row] {
             // A log grows only at its end.
             Some(Holder::Partition(_)) => {
                 after.iter().skip(before.len()).find(|it| it.key == tile.key).map(|it| it.offset - after[0].offset)
@@ -165,7 +165,7 @@ impl<'a> Context<'a> {
         };
 
         let Sample { picture, view, .. } = self.before(at);
-        let outlet = places::outlet(&self.take.plan, picture, view, sender, Some(request.receiver), target);
+        let outlet = places::outlet(&self.run.plan, picture, view, sender, Some(request.receiver), target);
         let mut rows = self.after(at).picture.rows.iter().enumerate();
         let Some((index, row)) = rows.find(|(_, row)| outlet.spot_in(&row.id).is_some()) else { return outlet };
 
@@ -195,7 +195,7 @@ impl<'a> Context<'a> {
     /// Whether the application `reader` turns this input record into an output that the rows draw.
     pub fn has_drawn_output(&self, reader: NodeId, partition: &TopicPartition, offset: i64) -> bool {
         let is_drawn = |target: &String| {
-            self.take.plan.rows.iter().any(|row| row.columns.as_ref().is_some_and(|(it, _)| it.topic == *target))
+            self.run.plan.rows.iter().any(|row| row.columns.as_ref().is_some_and(|(it, _)| it.topic == *target))
                 || self.shelf(&Holder::Table(target.clone())).is_some()
         };
         self.entries.iter().filter(|entry| entry.event.node == reader).any(|entry| {

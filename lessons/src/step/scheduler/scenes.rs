@@ -26,7 +26,7 @@ const ROUTINE_RECORDS: i64 = 2;
 
 impl Context<'_> {
     pub(super) fn add_scene(&self, entry: &Entry<'_>, cues: &mut Vec<Cue>) {
-        let Some(scene) = self.take.plan.rows.iter().find_map(|row| match row.source {
+        let Some(scene) = self.run.plan.rows.iter().find_map(|row| match row.source {
             Source::Scene(scene) => Some(scene),
             _ => None,
         }) else {
@@ -53,7 +53,7 @@ impl Context<'_> {
     }
 
     fn highlights(&self, kind: &str) -> bool {
-        let mut parts = self.lesson.steps[self.take.step].scene.iter().flat_map(|scene| &scene.highlight);
+        let mut parts = self.lesson.steps[self.run.step].scene.iter().flat_map(|scene| &scene.highlight);
         parts.any(|part| Part::parse(part).kind == kind)
     }
 

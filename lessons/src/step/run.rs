@@ -9,7 +9,7 @@ use lab_sim::{
     sim::{Scenario, World, timeline},
 };
 
-use super::{Direction, Opening, Plan, of, pictured_step, system::SystemHistory};
+use super::{Opening, Plan, StepSpec, of, pictured_step, system::SystemHistory};
 use crate::{
     format::{fill::Variables, model::Lesson},
     run::{fork, fork::Reveal, progress::Progress},
@@ -28,7 +28,7 @@ pub struct Moment {
 }
 
 /// One run of a step.
-pub struct Take {
+pub struct StepRun {
     pub step: usize,
     /// The cluster at the start of the lesson.
     pub begin: Rc<ClusterView>,
@@ -48,19 +48,19 @@ pub struct Outcome {
     pub figures: Vec<Value>,
 }
 
-/// Extends `takes`, the runs of the steps on the learner's own cluster, up to the one that `step` shows or follows.
+/// Extends `runs`, the runs of the steps on the learner's own cluster, up to the one that `step` shows or follows.
 ///
 /// # Errors
 /// Fails if a line cannot be performed.
-pub fn takes_up_to(lesson: &Lesson, step: usize, takes: &mut Vec<Rc<Take>>) -> Result<(), String> {
-    let first = takes.last().map_or(0, |take| take.step + 1);
+pub fn runs_up_to(lesson: &Lesson, step: usize, runs: &mut Vec<Rc<StepRun>>) -> Result<(), String> {
+    let first = runs.last().map_or(0, |run| run.step + 1);
     for index in (first..=step).filter(|index| pictured_step(lesson, *index) == *index) {
-        let Some(direction) = of(&lesson.steps[index]).filter(|direction| direction.play.is_none()) else { continue };
-        let (start, begin) = match takes.last() {
-            Some(take) => (take.ending.clone(), take.begin.clone()),
+        let Some(spec) = of(&lesson.steps[index]).filter(|spec| spec.play.is_none()) else { continue };
+        let (start, begin) = match runs.last() {
+            Some(run) => (run.ending.clone(), run.begin.clone()),
             None => Moment::at_start(lesson, &lesson.scenario)?,
         };
-        takes.push(Rc::new(Take::run(lesson, index, direction, start, begin)?));
+        runs.push(Rc::new(StepRun::run(lesson, index, spec, start, begin)?));
     }
     Ok(())
 }
@@ -97,14 +97,14 @@ pub(super) fn split_condition(text: &str) -> (Option<&str>, &str) {
     }
 }
 
-impl Take {
+impl StepRun {
     /// Runs the free step with the index `step`, with these values of its knobs.
     ///
     /// # Errors
     /// Fails if a value is not allowed, or a line cannot be performed.
     pub fn of_try(lesson: &Lesson, step: usize, values: &[Value]) -> Result<Self, String> {
-        let direction = of(&lesson.steps[step]).ok_or("the step is not directed")?;
-        let play = direction.play.as_ref().ok_or("the step has no knobs")?;
+        let spec = of(&lesson.steps[step]).ok_or("the step is not directed")?;
+        let play = spec.play.as_ref().ok_or("the step has no knobs")?;
         let mut knobs = Variables::default();
         for (knob, value) in play.knobs.iter().zip(values) {
             if !knob.exact_domain().contains(value) {
@@ -118,19 +118,19 @@ impl Take {
         };
         let (mut start, begin) = Moment::at_start(lesson, &scenario)?;
         start.progress.facts.0.extend(knobs.0);
-        Self::run(lesson, step, direction, start, begin)
+        Self::run(lesson, step, spec, start, begin)
     }
 
     fn run(
         lesson: &Lesson,
         step: usize,
-        direction: &Direction,
+        spec: &StepSpec,
         mut moment: Moment,
         begin: Rc<ClusterView>,
     ) -> Result<Self, String> {
         moment.progress.step = step;
         let mut history = None;
-        for line in &direction.prepare {
+        for line in &spec.prepare {
             if line == HISTORY_MARK {
                 history = Some(moment.progress.evidence.seen());
             } else {
@@ -140,7 +140,7 @@ impl Take {
         let premise = moment.clone();
         let mut opening = Opening::at(lesson, &premise.progress);
         opening.since = history.unwrap_or(opening.since);
-        for line in &direction.lines {
+        for line in &spec.lines {
             moment.perform(lesson, line)?;
         }
         Ok(Self::between(lesson, opening, premise, moment, begin))
@@ -155,9 +155,9 @@ impl Take {
         begin: Rc<ClusterView>,
     ) -> Self {
         let step = opening.step;
-        let direction = opening.direction(lesson);
+        let spec = opening.spec(lesson);
         moment.progress.observe(lesson, &moment.world.view(), []);
-        if direction.subject.iter().any(|row| row.starts_with(system::ROW)) {
+        if spec.subject.iter().any(|row| row.starts_with(system::ROW)) {
             opening.system = SystemHistory::until(&moment);
         }
         if opening.needs_samples(lesson) {
@@ -167,7 +167,7 @@ impl Take {
         plan.cast.trace(&moment.world, plan.opening.since);
         plan.cast.add_senders(&moment.world, &plan.opening.view);
         plan.reserve_sides(lesson, &moment.progress);
-        let outcome = Outcome::of(lesson, direction, &moment.progress);
+        let outcome = Outcome::of(lesson, spec, &moment.progress);
         Self { step, begin, premise, ending: moment, plan, outcome }
     }
 
@@ -200,14 +200,14 @@ fn sample(lesson: &Lesson, premise: &Moment, ending: &World, opening: &mut Openi
 
 impl Outcome {
     /// Judges a step that has ended with `progress`.
-    pub fn of(lesson: &Lesson, direction: &Direction, progress: &Progress) -> Self {
+    pub fn of(lesson: &Lesson, spec: &StepSpec, progress: &Progress) -> Self {
         let variables = progress.variables(lesson);
         let holds = |condition: &Expr| variables.holds(condition, &progress.evidence);
-        let holding = direction.options.iter().filter(|(_, condition)| condition.as_ref().is_none_or(holds));
-        let figures = direction.play.iter().flat_map(|play| &play.figures);
+        let holding = spec.options.iter().filter(|(_, condition)| condition.as_ref().is_none_or(holds));
+        let figures = spec.play.iter().flat_map(|play| &play.figures);
         Self {
             holding: holding.map(|(name, _)| name.clone()).collect(),
-            is_target_met: direction.play.as_ref().is_some_and(|play| holds(&play.target)),
+            is_target_met: spec.play.as_ref().is_some_and(|play| holds(&play.target)),
             figures: figures.map(|(_, it)| it.eval(&variables.scope(&progress.evidence)).unwrap_or_default()).collect(),
             variables,
         }

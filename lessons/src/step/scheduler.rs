@@ -33,7 +33,7 @@ use lab_runtime::{
 
 use self::{ends::Context, stops::PinSlide};
 use super::{
-    Take,
+    StepRun,
     picture::{Body, Messages, Picture},
 };
 use crate::format::model::Lesson;
@@ -70,7 +70,7 @@ impl Cue {
     }
 }
 
-pub struct Reel {
+pub struct StepScheduler {
     schedule: Schedule,
     /// The screen times at which the callouts appear, in the order of their numbers.
     pub callouts: Vec<f64>,
@@ -84,16 +84,16 @@ pub struct Reel {
     clients: Vec<(NodeId, String)>,
 }
 
-impl Reel {
-    pub fn new(lesson: &Lesson, take: &Take) -> Self {
-        let entries = trace::entries(take);
-        let samples = samples::draw(lesson, take, &entries);
-        let cues = Context::new(lesson, take, &entries, &samples).cues();
+impl StepScheduler {
+    pub fn new(lesson: &Lesson, run: &StepRun) -> Self {
+        let entries = trace::entries(run);
+        let samples = samples::draw(lesson, run, &entries);
+        let cues = Context::new(lesson, run, &entries, &samples).cues();
 
-        let view = take.ending.progress.evidence.view();
-        let named = |id| (id, take.plan.actor(lesson, view, &Place::Node(id)).name);
+        let view = run.ending.progress.evidence.view();
+        let named = |id| (id, run.plan.actor(lesson, view, &Place::Node(id)).name);
         let clients = view.clients.iter().map(|client| named(client.who().id)).collect();
-        Self { clients, ..schedule::fit(lesson, take, &samples, cues) }
+        Self { clients, ..schedule::fit(lesson, run, &samples, cues) }
     }
 
     /// Returns the screen time of the ending, in milliseconds.

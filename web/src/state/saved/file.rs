@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CHANGED, Memory, Unreadable, read::paths};
+use super::{CHANGED, SavedProgress, Unreadable, read::paths};
 
 /// The file format version. Other versions are rejected, since misreading them could corrupt existing progress.
 const FORMAT_VERSION: u32 = 1;
@@ -12,7 +12,7 @@ const FORMAT_VERSION: u32 = 1;
 struct File {
     kafka_lab_progress: u32,
     #[serde(flatten)]
-    memory: Memory,
+    saved: SavedProgress,
 }
 
 /// The version field of a progress file. It is parsed before the rest, so that an unrelated file or an unsupported
@@ -22,9 +22,9 @@ struct Mark {
     kafka_lab_progress: Option<u32>,
 }
 
-impl Memory {
+impl SavedProgress {
     pub fn to_file(&self) -> String {
-        let file = File { kafka_lab_progress: FORMAT_VERSION, memory: self.clone() };
+        let file = File { kafka_lab_progress: FORMAT_VERSION, saved: self.clone() };
         serde_json::to_string_pretty(&file).expect("progress serializes to JSON")
     }
 
@@ -44,28 +44,28 @@ impl Memory {
                 ));
             }
         }
-        let (mut memory, unreadable) = Self::read(text);
-        memory.unknown.clear();
-        if memory == Self::default() && !unreadable.is_empty() {
+        let (mut saved, unreadable) = Self::read(text);
+        saved.unknown.clear();
+        if saved == Self::default() && !unreadable.is_empty() {
             return Err(format!("it is damaged or exceeds the limits: {} cannot be read", paths(&unreadable)));
         }
-        Ok((memory, unreadable))
+        Ok((saved, unreadable))
     }
 
     /// Merges an exported progress file, given as its `text`, into the progress stored in this browser. Returns a
     /// summary for the user, or the reason why the file cannot be imported.
     pub fn import(text: &str) -> Result<String, String> {
         let (file, unreadable) = Self::from_file(text)?;
-        let mut memory = Self::load();
-        memory.add(file);
-        memory.store();
+        let mut saved = Self::load();
+        saved.add(file);
+        saved.store();
         if let (Some(window), Ok(changed)) = (web_sys::window(), web_sys::Event::new(CHANGED)) {
             let _ = window.dispatch_event(&changed);
         }
         if unreadable.is_empty() {
-            return Ok(memory.summary());
+            return Ok(saved.summary());
         }
-        Ok(format!("{}. Skipped as unreadable or beyond the limits: {}", memory.summary(), paths(&unreadable)))
+        Ok(format!("{}. Skipped as unreadable or beyond the limits: {}", saved.summary(), paths(&unreadable)))
     }
 }
 
@@ -74,7 +74,7 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
-    use crate::state::memory::{Answer, LessonProgress, SavedPosition};
+    use crate::state::saved::{Answer, LessonProgress, SavedPosition};
 
     fn answer(at_ms: f64) -> Answer {
         let text = |text: &str| text.to_owned();
@@ -82,22 +82,27 @@ mod tests {
         Answer { at_ms, lesson, quiz, concept, level, follow: false, right: true, sure: false, ..Answer::default() }
     }
 
-    fn memory(lesson: &str, taken: LessonProgress, at_ms: f64) -> Memory {
+    fn saved(lesson: &str, taken: LessonProgress, at_ms: f64) -> SavedProgress {
         let left = SavedPosition { at_ms, lesson: lesson.into(), ..SavedPosition::default() };
         let places = [(lesson.into(), left)].into();
-        Memory { lessons: [(lesson.into(), taken)].into(), answers: vec![answer(at_ms)], places, ..Memory::default() }
+        SavedProgress {
+            lessons: [(lesson.into(), taken)].into(),
+            answers: vec![answer(at_ms)],
+            places,
+            ..SavedProgress::default()
+        }
     }
 
     #[test]
     fn a_file_brings_back_what_was_written() {
-        let memory = memory("keys", LessonProgress { step: 2, passed: true, is_only_solved: false }, 5.0);
-        assert_eq!(Memory::from_file(&memory.to_file()), Ok((memory, Vec::new())));
+        let saved = saved("keys", LessonProgress { step: 2, passed: true, is_only_solved: false }, 5.0);
+        assert_eq!(SavedProgress::from_file(&saved.to_file()), Ok((saved, Vec::new())));
     }
 
     #[test]
     fn what_is_known_here_stays() {
-        let mut here = memory("keys", LessonProgress { step: 3, passed: false, is_only_solved: false }, 9.0);
-        let there = memory("keys", LessonProgress { step: 1, passed: true, is_only_solved: false }, 5.0);
+        let mut here = saved("keys", LessonProgress { step: 3, passed: false, is_only_solved: false }, 9.0);
+        let there = saved("keys", LessonProgress { step: 1, passed: true, is_only_solved: false }, 5.0);
         here.add(there.clone());
         here.add(there);
         assert_eq!(here.lessons["keys"], LessonProgress { step: 3, passed: true, is_only_solved: false });
@@ -107,9 +112,9 @@ mod tests {
 
     #[test]
     fn solved_challenges_are_merged() {
-        let solved = |name: &str| Memory { challenges: [name.into()].into(), ..Memory::default() };
+        let solved = |name: &str| SavedProgress { challenges: [name.into()].into(), ..SavedProgress::default() };
         let mut here = solved("rebalance");
-        here.add(Memory::from_file(&solved("poison-pill").to_file()).expect("a progress file").0);
+        here.add(SavedProgress::from_file(&solved("poison-pill").to_file()).expect("a progress file").0);
         assert_eq!(Vec::from_iter(&here.challenges), ["poison-pill", "rebalance"]);
         assert!(here.summary().ends_with(", 2 challenges solved"), "{}", here.summary());
     }
@@ -117,12 +122,12 @@ mod tests {
     #[test]
     fn the_place_that_an_earlier_version_kept_is_found() {
         let text = r#"{"kafka_lab_progress": 1, "left": {"at_ms": 3, "lesson": "keys", "session": "", "step": 2}}"#;
-        assert_eq!(Memory::from_file(text).map(|(memory, _)| memory.places["keys"].step), Ok(2));
+        assert_eq!(SavedProgress::from_file(text).map(|(saved, _)| saved.places["keys"].step), Ok(2));
     }
 
     #[test]
     fn a_wrong_file_says_what_is_wrong() {
-        let says = |text: &str| Memory::from_file(text).expect_err("it is wrong");
+        let says = |text: &str| SavedProgress::from_file(text).expect_err("it is wrong");
         assert!(says("").contains("not a Kafka Lab progress file ("), "{}", says(""));
         assert!(says("{}").ends_with("progress file"), "{}", says("{}"));
         assert!(says(r#"{"kafka_lab_progress": 7}"#).contains("version 7"));

@@ -14,7 +14,7 @@ use lab_sim::sim::timeline;
 
 use super::{Cue, samples::Sample, stops::TOGETHER_MS};
 use crate::step::{
-    Take,
+    StepRun,
     picture::{Body, Picture},
     places,
 };
@@ -41,8 +41,8 @@ pub(super) enum WaitKind {
 }
 
 /// Returns the waits between the instants `stops`, and the deadlines that deserve a countdown.
-pub(super) fn find(take: &Take, samples: &[Sample], stops: &[Time], pulses: &[Cue]) -> (Vec<Wait>, Vec<Deadline>) {
-    let mut replay = timeline::beginning_with(take.premise.world.clone(), take.ending.world.actions().to_vec());
+pub(super) fn find(run: &StepRun, samples: &[Sample], stops: &[Time], pulses: &[Cue]) -> (Vec<Wait>, Vec<Deadline>) {
+    let mut replay = timeline::beginning_with(run.premise.world.clone(), run.ending.world.actions().to_vec());
     let mut gaps = Vec::new();
     for &[from, to] in stops.array_windows().filter(|[from, to]| to.ms_since(*from) >= SHORTEST_MS) {
         replay.seek(Time(to.0 - 1000 * EFFECT_MS));
@@ -50,7 +50,7 @@ pub(super) fn find(take: &Take, samples: &[Sample], stops: &[Time], pulses: &[Cu
     }
 
     let ending = &samples[samples.len() - 1];
-    let events: Vec<&Event> = take.events().filter(|event| !event.kind.is_background()).collect();
+    let events: Vec<&Event> = run.events().filter(|event| !event.kind.is_background()).collect();
     let ends_gap =
         |deadline: &Deadline| gaps.iter().any(|(_, to, view)| (view.at..=to.plus_ms(1)).contains(&deadline.at));
     let views = samples.iter().map(|sample| &sample.view).chain(gaps.iter().map(|(.., view)| view));

@@ -28,7 +28,7 @@ impl Context<'_> {
                     let Some((flight, _)) = self.hop(sample, row, hop) else { continue };
                     // The messages of one instant keep their order.
                     let mut rest = messages.hops[at..].iter().filter_map(|hop| self.hop(sample, row, hop));
-                    let is_arriving = hop.at > self.take.starts_at() && rest.any(|(_, is_arrival)| is_arrival);
+                    let is_arriving = hop.at > self.run.starts_at() && rest.any(|(_, is_arrival)| is_arrival);
 
                     let cue = if is_arriving { Cue::before(hop.at, flight) } else { Cue::at(hop.at, flight) };
                     let so_far = Messages { hops: messages.hops[..=at].to_vec(), ..messages.clone() };
@@ -41,7 +41,7 @@ impl Context<'_> {
 
     /// Returns the flight of `hop`, and whether its event is the message's arrival rather than its departure.
     fn hop(&self, sample: &Sample, row: &Row, hop: &Hop) -> Option<(Flight, bool)> {
-        let index = hop.event.checked_sub(self.take.premise.progress.evidence.seen())?;
+        let index = hop.event.checked_sub(self.run.premise.progress.evidence.seen())?;
         let Entry { event, received, .. } = self.entries.get(index as usize)?;
         let [left, right] = <[_; 2]>::try_from(places::parties(row)).ok()?;
         let [(sender, from), (receiver, to)] = match hop.heading {
@@ -106,9 +106,9 @@ impl Context<'_> {
 
     /// Returns the last instant before `transfer` arrives, or before an action may interfere with it.
     pub(super) fn last_on_wire(&self, transfer: &Transfer) -> Time {
-        let mut actions = self.take.ending.world.actions().iter().map(|(at, _)| *at);
+        let mut actions = self.run.ending.world.actions().iter().map(|(at, _)| *at);
         let end = actions.find(|at| *at >= transfer.sent_at).unwrap_or(Time::MAX).min(transfer.arrives_at);
-        Time(end.0.saturating_sub(1)).min(self.take.ends_at()).max(transfer.sent_at)
+        Time(end.0.saturating_sub(1)).min(self.run.ends_at()).max(transfer.sent_at)
     }
 
     fn heartbeat(&self, transfer: &Transfer) -> Option<Flight> {
@@ -118,7 +118,7 @@ impl Context<'_> {
             Channel::ToController => places::of_part(picture, CONTROLLER)?,
             _ => picture.rows.iter().find_map(|row| match &row.body {
                 Body::Group(group) if from.spot_in(&row.id).is_some() => {
-                    places::coordinator(&self.take.plan, picture, group)
+                    places::coordinator(&self.run.plan, picture, group)
                 }
                 _ => None,
             })?,
@@ -134,7 +134,7 @@ impl Context<'_> {
     }
 
     fn has_pin(&self, kind: &str) -> bool {
-        self.take.plan.opening.direction(self.lesson).pins.iter().any(|pin| pin.split(':').next() == Some(kind))
+        self.run.plan.opening.spec(self.lesson).pins.iter().any(|pin| pin.split(':').next() == Some(kind))
     }
 
     /// Returns a leader's response to a producer that has a card. A row of messages draws its own.
@@ -168,7 +168,7 @@ impl Context<'_> {
     /// Returns a vote or the metadata records between two controllers that have a row.
     fn between_voters(&self, transfer: &Transfer) -> Option<Vec<Flight>> {
         let row_of = |id: NodeId| {
-            self.take.plan.rows.iter().enumerate().find_map(|(index, row)| match row.source {
+            self.run.plan.rows.iter().enumerate().find_map(|(index, row)| match row.source {
                 Source::Metadata { controller, first } if controller == id => Some((index, first)),
                 _ => None,
             })
@@ -228,7 +228,7 @@ impl Context<'_> {
     fn chip(&self, at: Time, partition: &TopicPartition, broker: NodeId) -> Option<Place> {
         let has_topic =
             |it: &Source| matches!(it, Source::Placement { topic } if topic.is_empty() || *topic == partition.topic);
-        let row = &self.after(at).picture.rows[self.take.plan.rows.iter().position(|row| has_topic(&row.source))?];
+        let row = &self.after(at).picture.rows[self.run.plan.rows.iter().position(|row| has_topic(&row.source))?];
         let cards = row.body.cards();
 
         let card = cards.iter().find(|card| card.name == broker.to_string())?;
@@ -244,7 +244,7 @@ impl Context<'_> {
     fn assignment(&self, entry: &Entry<'_>, group: &str, shift: &Shift) -> Option<Cue> {
         let event = entry.event;
         let is_its = |it: &Source| matches!(it, Source::Group { group: of, topic, .. } if of == group && *topic == shift.partition.topic);
-        let row = self.take.plan.rows.iter().position(|row| is_its(&row.source))?;
+        let row = self.run.plan.rows.iter().position(|row| is_its(&row.source))?;
         let name = &self.after(event.at).view.consumers().find(|consumer| consumer.id == event.node)?.name;
         let [queue, member] =
             [shift.partition.to_string(), format!("consumer:{name}")].map(|it| self.place(row, Spot::Item(it)));

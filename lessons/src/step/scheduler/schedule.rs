@@ -8,14 +8,14 @@ use lab_picture::{
 use lab_runtime::{machine::Time, trace::EventKind};
 
 use super::{
-    Cue, PREMISE_MS, Reel,
+    Cue, PREMISE_MS, StepScheduler,
     samples::Sample,
     stops::{self, Reason, Stop, TOGETHER_MS},
     waits::{self, Wait, WaitKind},
 };
 use crate::{
     format::model::Lesson,
-    step::{Knob, Take},
+    step::{Knob, StepRun},
 };
 
 /// In a longer step, only the first flights of each kind travel. A hop is never shortened.
@@ -39,29 +39,29 @@ const CALLOUT_INTERVAL_MS: f64 = 2500.0;
 const MAX_FOLLOWED: usize = 3;
 
 /// Returns the reel with as many of `cues` as can be played in time.
-pub(super) fn fit(lesson: &Lesson, take: &Take, samples: &[Sample], mut cues: Vec<Cue>) -> Reel {
+pub(super) fn fit(lesson: &Lesson, run: &StepRun, samples: &[Sample], mut cues: Vec<Cue>) -> StepScheduler {
     let mut pulses: Vec<Cue> = cues.extract_if(.., |cue| cue.flight.is_pulse).collect();
     pulses.order_by_key(|cue| cue.at);
     let mut stops = stops::list(samples, cues);
 
-    let instants = [take.starts_at()].into_iter().chain(stops.iter().map(|stop| stop.at)).chain([take.ends_at()]);
+    let instants = [run.starts_at()].into_iter().chain(stops.iter().map(|stop| stop.at)).chain([run.ends_at()]);
     let instants: Vec<Time> = instants.collect();
-    let (waits, awaited) = waits::find(take, samples, &instants, &pulses);
+    let (waits, awaited) = waits::find(run, samples, &instants, &pulses);
 
     // Time passes evenly where it is an axis of the picture, or where the learner chooses a moment.
-    let mut knobs = take.plan.opening.direction(lesson).play.iter().flat_map(|play| &play.knobs);
+    let mut knobs = run.plan.opening.spec(lesson).play.iter().flat_map(|play| &play.knobs);
     let mut pacing =
-        Pacing { waits, has_time_axis: take.plan.has_time_axis(), has_moment: knobs.any(Knob::is_moment), haste: 1.0 };
+        Pacing { waits, has_time_axis: run.plan.has_time_axis(), has_moment: knobs.any(Knob::is_moment), haste: 1.0 };
     let wanted_ms: f64 = instants.array_windows().map(|[from, to]| pacing.screen_ms(*from, *to)).sum();
     pacing.haste = (wanted_ms / WAITS_MS).max(1.0);
 
     let mut most = stops.len();
     loop {
-        let mut reel = schedule(take, &stops, &pacing, &pulses);
-        if reel.length() <= MAX_LENGTH_MS || most == 0 {
-            reel.awaited = awaited;
-            reel.add_pulses(pulses, take);
-            return reel;
+        let mut scheduler = schedule(run, &stops, &pacing, &pulses);
+        if scheduler.length() <= MAX_LENGTH_MS || most == 0 {
+            scheduler.awaited = awaited;
+            scheduler.add_pulses(pulses, run);
+            return scheduler;
         }
         most = most * 3 / 4;
         keep_first(&mut stops, most);
@@ -131,53 +131,58 @@ impl Pacing {
     }
 }
 
-fn schedule(take: &Take, stops: &[Stop], pacing: &Pacing, pulses: &[Cue]) -> Reel {
+fn schedule(run: &StepRun, stops: &[Stop], pacing: &Pacing, pulses: &[Cue]) -> StepScheduler {
     let flights = stops.iter().filter(|stop| matches!(stop.reason, Reason::Flights(_))).count();
     let changes = stops.iter().filter(|stop| matches!(stop.reason, Reason::Change)).count();
     let hop_ms = (HOPS_MS / flights as f64).clamp(HOP_MS, LONG_HOP_MS);
     let rest_ms = (REST_MS.1 / changes as f64).min(REST_MS.0);
 
-    let mut reel = Reel::starting_at(take.starts_at());
+    let mut scheduler = StepScheduler::starting_at(run.starts_at());
     let mut routine = Routine::of(pulses, flights > 0);
     for (index, stop) in stops.iter().enumerate() {
         // A frame on a slow link travels while the clock runs.
         let departure = match &stop.reason {
-            Reason::Flights(cues) => slow_departure(cues).map_or(stop.at, |sent_at| sent_at.max(reel.now())),
+            Reason::Flights(cues) => slow_departure(cues).map_or(stop.at, |sent_at| sent_at.max(scheduler.now())),
             _ => stop.at,
         };
-        reel.run(departure, pacing, &mut routine);
+        scheduler.run(departure, pacing, &mut routine);
 
         match &stop.reason {
             Reason::Change => {
-                reel.changes.push(reel.length());
+                scheduler.changes.push(scheduler.length());
                 // Whatever follows immediately gives it time enough.
-                let next = stops.get(index + 1).map_or(take.ends_at(), |next| next.at);
+                let next = stops.get(index + 1).map_or(run.ends_at(), |next| next.at);
                 if next.ms_since(stop.at) > TOGETHER_MS {
-                    reel.stand((rest_ms - pacing.screen_ms(stop.at, next)).max(0.0));
+                    scheduler.stand((rest_ms - pacing.screen_ms(stop.at, next)).max(0.0));
                 }
             }
             Reason::Slides(slides) => {
-                let span = reel.length()..reel.length() + SLIDE_MS;
-                reel.slides.extend(slides.iter().map(|slide| (span.clone(), slide.clone())));
-                reel.stand(SLIDE_MS);
+                let span = scheduler.length()..scheduler.length() + SLIDE_MS;
+                scheduler.slides.extend(slides.iter().map(|slide| (span.clone(), slide.clone())));
+                scheduler.stand(SLIDE_MS);
             }
-            Reason::Flights(cues) => reel.fly(cues, hop_ms),
+            Reason::Flights(cues) => scheduler.fly(cues, hop_ms),
             Reason::Callout => {
-                reel.stand(
-                    reel.callouts.last().map_or(0.0, |last| last + CALLOUT_INTERVAL_MS - reel.length()).max(0.0),
+                scheduler.stand(
+                    scheduler
+                        .callouts
+                        .last()
+                        .map_or(0.0, |last| last + CALLOUT_INTERVAL_MS - scheduler.length())
+                        .max(0.0),
                 );
-                reel.callouts.push(reel.length());
-                reel.changes.push(reel.length());
-                reel.stand(CALLOUT_PAUSE_MS);
+                scheduler.callouts.push(scheduler.length());
+                scheduler.changes.push(scheduler.length());
+                scheduler.stand(CALLOUT_PAUSE_MS);
             }
         }
     }
 
-    reel.run(take.ends_at(), pacing, &mut routine);
-    reel.stand(REST_MS.0);
+    scheduler.run(run.ends_at(), pacing, &mut routine);
+    scheduler.stand(REST_MS.0);
     // Of the changes that are seen as one, the last is worth stepping to.
-    reel.changes = reel.changes.chunk_by(|a, b| b - a < TOGETHER_MS as f64).map(|run| run[run.len() - 1]).collect();
-    reel
+    scheduler.changes =
+        scheduler.changes.chunk_by(|a, b| b - a < TOGETHER_MS as f64).map(|run| run[run.len() - 1]).collect();
+    scheduler
 }
 
 /// Returns when the last of `cues` was sent, if they have been on their wires for longer than a rest since.
@@ -195,7 +200,7 @@ fn ms_between(from: Time, to: Time) -> f64 {
     to.0.saturating_sub(from.0) as f64 / 1000.0
 }
 
-impl Reel {
+impl StepScheduler {
     fn starting_at(start: Time) -> Self {
         let mut clock = Clock::new(start, 1);
         clock.advance(start, PREMISE_MS);
@@ -261,8 +266,8 @@ impl Reel {
     }
 
     /// Adds each pulse whose wire is free, unless an action comes before it has faded.
-    fn add_pulses(&mut self, pulses: Vec<Cue>, take: &Take) {
-        let faults = take.events().filter(|event| event.kind.is_action() || event.kind == EventKind::Stopped);
+    fn add_pulses(&mut self, pulses: Vec<Cue>, run: &StepRun) {
+        let faults = run.events().filter(|event| event.kind.is_action() || event.kind == EventKind::Stopped);
         let faults: Vec<Time> = faults.map(|event| event.at).collect();
         let mut fading: Vec<(f64, Flight)> = Vec::new();
         for Cue { at, flight, .. } in pulses {

@@ -65,7 +65,7 @@ impl Context<'_> {
     fn login_exchange(&self, last: &Transfer) -> Vec<Transfer> {
         let mut exchange = Vec::new();
         let mut next = Some(last.event);
-        while let Some(event) = next.and_then(|id| self.take.ending.world.event(id)) {
+        while let Some(event) = next.and_then(|id| self.run.ending.world.event(id)) {
             if let EventKind::Sent(frame) = &event.kind {
                 if frame.api_key != ApiKey::SaslAuthenticate.code() {
                     break;

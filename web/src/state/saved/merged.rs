@@ -4,9 +4,9 @@ use std::mem::take;
 
 use lab_lessons::{entry, interview::Turn, merged};
 
-use super::{Answer, InterviewAttempt, Memory, SavedPosition};
+use super::{Answer, InterviewAttempt, SavedPosition, SavedProgress};
 
-impl Memory {
+impl SavedProgress {
     /// Combines the progress in merged lessons as an import would: a pass of either counts, and the more recent position
     /// is kept. Running it again changes nothing.
     pub(super) fn move_to_merged_lessons(&mut self) {
@@ -100,78 +100,84 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
-    use crate::state::memory::Status;
+    use crate::state::saved::Status;
 
     const STORED: &str = include_str!("../../../testdata/absorbed-lessons.json");
 
-    fn read(text: &str) -> Memory {
-        let (memory, unreadable) = Memory::read(text);
+    fn read(text: &str) -> SavedProgress {
+        let (saved, unreadable) = SavedProgress::read(text);
         assert_eq!(unreadable, []);
-        assert_eq!(Memory::from_file(&memory.to_file()), Ok((memory.clone(), Vec::new())), "a second reading differs");
-        memory
+        assert_eq!(
+            SavedProgress::from_file(&saved.to_file()),
+            Ok((saved.clone(), Vec::new())),
+            "a second reading differs"
+        );
+        saved
     }
 
-    fn status(memory: &Memory, name: &str) -> Status {
-        memory.status(entry(name).expect("the lesson exists"))
+    fn status(saved: &SavedProgress, name: &str) -> Status {
+        saved.status(entry(name).expect("the lesson exists"))
     }
 
-    fn step<'a>(memory: &'a Memory, lesson: &str) -> Option<&'a str> {
-        memory.places[lesson].step_name.as_deref()
+    fn step<'a>(saved: &'a SavedProgress, lesson: &str) -> Option<&'a str> {
+        saved.places[lesson].step_name.as_deref()
     }
 
     #[test]
     fn stored_progress_moves_to_the_merged_lessons() {
-        let memory = read(STORED);
+        let saved = read(STORED);
         let lessons = ["acks", "first-record", "how-many-partitions"];
-        assert_eq!(Vec::from_iter(memory.lessons.keys()), lessons);
-        assert_eq!(lessons.map(|name| status(&memory, name)), [Status::InProgress, Status::Done, Status::InProgress]);
+        assert_eq!(Vec::from_iter(saved.lessons.keys()), lessons);
+        assert_eq!(lessons.map(|name| status(&saved, name)), [Status::InProgress, Status::Done, Status::InProgress]);
         // The position in `first-record` is more recent than that in `read-again`.
-        assert_eq!(lessons.map(|name| step(&memory, name)), [Some("wall"), Some("stream"), Some("reorder")]);
+        assert_eq!(lessons.map(|name| step(&saved, name)), [Some("wall"), Some("stream"), Some("reorder")]);
         let acks = entry("acks").expect("a lesson");
-        assert_eq!(Some(memory.resume_step(acks)), acks.step_index("wall"));
-        assert_eq!(memory.first_answers.get("acks/wall"), Some(&false));
+        assert_eq!(Some(saved.resume_step(acks)), acks.step_index("wall"));
+        assert_eq!(saved.first_answers.get("acks/wall"), Some(&false));
 
-        let answers = Vec::from_iter(memory.answers.iter().map(|it| (&*it.lesson, &*it.quiz)));
+        let answers = Vec::from_iter(saved.answers.iter().map(|it| (&*it.lesson, &*it.quiz)));
         assert_eq!(answers, [("acks", "setting"), ("keys", "Q006")]);
         let concept = merged::concept("min-insync", "choose").expect("the question moved");
-        assert!(memory.due(memory.answers[1].at_ms).contains_key(concept));
+        assert!(saved.due(saved.answers[1].at_ms).contains_key(concept));
 
-        let attempt = memory.attempt.expect("an interview");
+        let attempt = saved.attempt.expect("an interview");
         assert_eq!(attempt.item().map(|item| (&*item.lesson, &*item.quiz)), Some(("first-record", "alone")));
         assert_eq!((&*attempt.outcomes[0].lesson, attempt.score(true), attempt.score(false)), ("keys", (1, 4), (0, 0)));
     }
 
     #[test]
     fn an_imported_file_is_moved_too() {
-        let mut memory = Memory::default();
-        memory.add(Memory::from_file(&STORED.replacen('{', r#"{"kafka_lab_progress": 1, "#, 1)).expect("a file").0);
-        assert_eq!(memory, read(STORED));
+        let mut saved = SavedProgress::default();
+        saved.add(
+            SavedProgress::from_file(&STORED.replacen('{', r#"{"kafka_lab_progress": 1, "#, 1)).expect("a file").0,
+        );
+        assert_eq!(saved, read(STORED));
     }
 
     #[test]
     fn credit_for_either_lesson_stays() {
-        let memory = read(
+        let saved = read(
             r#"{"lessons": {"keys": {"step": 1}, "partitions": {"step": 5, "passed": true}}, "tested_out": ["poll-loop"]}"#,
         );
-        assert_eq!(["keys", "leave-or-crash"].map(|name| status(&memory, name)), [Status::Done, Status::TestedOut]);
+        assert_eq!(["keys", "leave-or-crash"].map(|name| status(&saved, name)), [Status::Done, Status::TestedOut]);
         // Up to 0.3.0, this incident tested the learner out of the module that `acks` has left.
-        let memory = read(r#"{"lessons": {"incident-double": {"passed": true}}}"#);
-        assert_eq!(["acks", "isr"].map(|name| status(&memory, name)), [Status::TestedOut, Status::NotStarted]);
+        let saved = read(r#"{"lessons": {"incident-double": {"passed": true}}}"#);
+        assert_eq!(["acks", "isr"].map(|name| status(&saved, name)), [Status::TestedOut, Status::NotStarted]);
     }
 
     #[test]
     fn progress_of_0_6_0_moves_to_the_merged_lessons() {
-        let memory = read(
+        let saved = read(
             r#"{"lessons": {"connect-in-practice": {"passed": true}, "slow-is-not-dead": {"passed": true}},
                 "left": {"at_ms": 3, "lesson": "migrate-group", "session": "", "step": 1, "step_name": "rest"}}"#,
         );
-        assert_eq!(["kafka-connect", "isr"].map(|name| status(&memory, name)), [Status::Done, Status::Done]);
-        assert_eq!(step(&memory, "consumer-protocol"), Some("first"));
+        assert_eq!(["kafka-connect", "isr"].map(|name| status(&saved, name)), [Status::Done, Status::Done]);
+        assert_eq!(step(&saved, "consumer-protocol"), Some("first"));
     }
 
     #[test]
     fn a_position_of_0_2_0_is_found_by_its_index() {
-        let memory = read(r#"{"left": {"at_ms": 3, "lesson": "min-insync", "session": "", "step": 4}}"#);
-        assert_eq!(step(&memory, "acks"), Some("mend"));
+        let saved = read(r#"{"left": {"at_ms": 3, "lesson": "min-insync", "session": "", "step": 4}}"#);
+        assert_eq!(step(&saved, "acks"), Some("mend"));
     }
 }

@@ -9,7 +9,7 @@ use lab_runtime::{
     view::ExternalKind,
 };
 
-use crate::step::Take;
+use crate::step::StepRun;
 
 pub(super) struct Entry<'a> {
     pub event: &'a Event,
@@ -19,14 +19,14 @@ pub(super) struct Entry<'a> {
 }
 
 /// Returns an entry for each event from the premise to the ending.
-pub(super) fn entries(take: &Take) -> Vec<Entry<'_>> {
+pub(super) fn entries(run: &StepRun) -> Vec<Entry<'_>> {
     let mut activity = Activity::default();
     let mut entries: Vec<Entry<'_>> = Vec::new();
     // For each event, the index of the nearest `Sent` event in its chain of causes.
     let mut frames: BTreeMap<EventId, usize> = BTreeMap::new();
 
     // Links, roles and fetched records from before the premise still matter.
-    for event in take.ending.world.events_since(0) {
+    for event in run.ending.world.events_since(0) {
         let frame = event.cause.and_then(|cause| frames.get(&cause).copied());
         let own = matches!(event.kind, EventKind::Sent(_)).then_some(entries.len());
         frames.extend(own.or(frame).map(|index| (event.id, index)));
@@ -55,7 +55,7 @@ pub(super) fn entries(take: &Take) -> Vec<Entry<'_>> {
         entries.push(Entry { event, received, effects: activity.observe(event) });
     }
 
-    entries.split_off(entries.len() - take.events().count())
+    entries.split_off(entries.len() - run.events().count())
 }
 
 /// Returns the part of the frame in `sent` that `event` is about, if the event's process received that frame.

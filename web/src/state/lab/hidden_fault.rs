@@ -10,7 +10,7 @@ use lab_runtime::{
 
 use crate::{
     base::pace,
-    state::{backend::Backend, memory::HIDDEN_FAULT, model},
+    state::{backend::Backend, model, saved::HIDDEN_FAULT},
 };
 
 /// The latency added in each direction when the hidden fault of the "Find the fault" exercise is a slow network.
@@ -98,13 +98,13 @@ impl Fault {
 }
 
 /// A hidden fault, and the time of its injection.
-pub(super) struct Mystery {
+pub(super) struct HiddenFault {
     broker: NodeId,
     fault: Fault,
     pub at: Time,
 }
 
-impl Mystery {
+impl HiddenFault {
     /// Selects by `seed` one of the faults that would show on this cluster. The error says why there is none.
     pub(super) fn select(backend: &Backend, seed: u64) -> Result<Self, &'static str> {
         let Backend::Sim(sim) = backend else {

@@ -26,7 +26,7 @@ type Kind = (Channel, NodeId, NodeId, bool);
 
 impl Context<'_> {
     pub(super) fn add_between_nodes(&self, cues: &mut Vec<Cue>) {
-        for (row, planned) in self.take.plan.rows.iter().enumerate() {
+        for (row, planned) in self.run.plan.rows.iter().enumerate() {
             let Source::Nodes(selection) = &planned.source else { continue };
             let mut seen = Vec::new();
             for entry in self.entries {

@@ -3,7 +3,7 @@
 use lab_common::sorted::{SortedMap, SortedSet};
 use serde::de::DeserializeOwned;
 
-use super::{Answer, InterviewAttempt, LessonProgress, Memory, SavedPosition, Unreadable, released};
+use super::{Answer, InterviewAttempt, LessonProgress, SavedPosition, SavedProgress, Unreadable, released};
 use crate::base::lenient::{Object, Raw, parse, salvage};
 
 /// The latest timestamp accepted in stored progress: the start of the year 2200, in Unix milliseconds. Scheduling a
@@ -17,48 +17,48 @@ const MAX_ANSWERS: usize = 100_000;
 /// learner has stepped to the next or previous event.
 const MAX_STEPPED: i64 = 1_000_000_000;
 
-impl Memory {
+impl SavedProgress {
     /// Parses the learner's saved progress from the JSON `text`. Returns the progress that could be read, and a list of
     /// the entries that could not.
     pub(super) fn read(text: &str) -> (Self, Vec<Unreadable>) {
-        let (mut memory, mut reader) = (Self::default(), Reader::default());
+        let (mut saved, mut reader) = (Self::default(), Reader::default());
         let mut left = None;
         for (name, raw) in reader.whole::<Object>("all entries", text, |_| true).unwrap_or_default() {
             match (name.as_str(), raw.text()) {
                 (_, "null") | ("kafka_lab_progress", _) => {}
-                ("lessons", text) => memory.lessons = reader.entries(&name, text, is_valid_taken),
-                ("places", text) => memory.places = reader.entries(&name, text, is_valid_place),
-                ("answers", text) => memory.answers = reader.answers(text),
+                ("lessons", text) => saved.lessons = reader.entries(&name, text, is_valid_taken),
+                ("places", text) => saved.places = reader.entries(&name, text, is_valid_place),
+                ("answers", text) => saved.answers = reader.answers(text),
                 ("first_answers", text) => {
-                    memory.first_answers =
+                    saved.first_answers =
                         reader.whole(&name, text, |all: &SortedMap<_, _>| all.len() <= MAX_ANSWERS).unwrap_or_default();
                 }
                 ("tested_out", text) => {
-                    memory.tested_out =
+                    saved.tested_out =
                         reader.whole(&name, text, |all: &SortedSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
                 }
                 ("challenges", text) => {
-                    memory.challenges =
+                    saved.challenges =
                         reader.whole(&name, text, |all: &SortedSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
                 }
-                ("path", text) => memory.path = reader.whole(&name, text, |path: &String| path.len() <= MAX_COUNT),
-                ("began_on_core", text) => memory.began_on_core = reader.whole(&name, text, |_| true) == Some(true),
-                ("sitting", text) => memory.attempt = reader.whole(&name, text, is_valid_attempt),
+                ("path", text) => saved.path = reader.whole(&name, text, |path: &String| path.len() <= MAX_COUNT),
+                ("began_on_core", text) => saved.began_on_core = reader.whole(&name, text, |_| true) == Some(true),
+                ("sitting", text) => saved.attempt = reader.whole(&name, text, is_valid_attempt),
                 // Earlier releases stored a single saved position under this key.
                 ("left", text) => left = reader.fields(&name, text, is_valid_place),
-                ("unreadable", text) => memory.unreadable = reader.whole(&name, text, |_| true).unwrap_or_default(),
-                _ => drop(memory.unknown.insert(name, raw)),
+                ("unreadable", text) => saved.unreadable = reader.whole(&name, text, |_| true).unwrap_or_default(),
+                _ => drop(saved.unknown.insert(name, raw)),
             }
         }
         if let Some(left) = left {
-            memory.places.entry(left.lesson.clone()).or_insert(left);
+            saved.places.entry(left.lesson.clone()).or_insert(left);
         }
-        for (lesson, left) in &mut memory.places {
+        for (lesson, left) in &mut saved.places {
             left.lesson.clone_from(lesson);
         }
-        memory.move_to_merged_lessons();
-        memory.answers.iter_mut().for_each(released::complete);
-        (memory, reader.unreadable)
+        saved.move_to_merged_lessons();
+        saved.answers.iter_mut().for_each(released::complete);
+        (saved, reader.unreadable)
     }
 }
 

@@ -8,7 +8,7 @@ use lab_lessons::{
     merged,
 };
 
-use super::Memory;
+use super::SavedProgress;
 
 /// The stored path of a learner who has stopped following one.
 const WHOLE_COURSE: &str = "all";
@@ -22,7 +22,7 @@ pub(crate) enum Status {
     Done,
 }
 
-impl Memory {
+impl SavedProgress {
     pub(crate) fn status(&self, lesson: &Entry) -> Status {
         let credits_module = |other: &Entry| {
             other.boss
@@ -46,9 +46,9 @@ impl Memory {
         if lesson.name == lab_lessons::cluster_quiz::NAME {
             return;
         }
-        let mut memory = Self::load();
-        memory.add_first_answer(lesson, quiz, right);
-        memory.store();
+        let mut saved = Self::load();
+        saved.add_first_answer(lesson, quiz, right);
+        saved.store();
     }
 
     /// Whether no first answer to a question of the lesson's test was wrong.
@@ -106,31 +106,32 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
-    use crate::state::memory::LessonProgress;
+    use crate::state::saved::LessonProgress;
 
-    fn status(memory: &Memory, name: &str) -> Status {
-        memory.status(course_entries().iter().find(|entry| entry.name == name).expect("the lesson exists"))
+    fn status(saved: &SavedProgress, name: &str) -> Status {
+        saved.status(course_entries().iter().find(|entry| entry.name == name).expect("the lesson exists"))
     }
 
     #[test]
     fn the_credit_for_an_incident_of_an_earlier_release_stays() {
-        let (memory, _) = Memory::read(
+        let (saved, _) = SavedProgress::read(
             r#"{"lessons": {"incident-order": {"passed": true}, "keys": {"step": 3, "passed": true},
                 "no-key": {"step": 1}, "first-record": {"step": 0}}}"#,
         );
         let states = ["incident-order", "keys", "no-key", "first-record", "isr"];
         let expected = [Status::Done, Status::Done, Status::InProgress, Status::TestedOut, Status::NotStarted];
-        assert_eq!(states.map(|name| status(&memory, name)), expected);
-        let (restored, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
+        assert_eq!(states.map(|name| status(&saved, name)), expected);
+        let (restored, _) = SavedProgress::from_file(&saved.to_file()).expect("the file is readable");
         assert_eq!(states.map(|name| status(&restored, name)), expected);
     }
 
     #[test]
     fn a_solved_incident_is_only_solved() {
-        let (mut memory, _) = Memory::read(r#"{"lessons": {"incident-order": {"passed": true, "only_solved": true}}}"#);
-        assert_eq!(["incident-order", "keys"].map(|name| status(&memory, name)), [Status::Done, Status::NotStarted]);
-        memory.add(Memory::read(r#"{"lessons": {"incident-order": {"passed": true}}}"#).0);
-        assert_eq!(status(&memory, "keys"), Status::TestedOut);
+        let (mut saved, _) =
+            SavedProgress::read(r#"{"lessons": {"incident-order": {"passed": true, "only_solved": true}}}"#);
+        assert_eq!(["incident-order", "keys"].map(|name| status(&saved, name)), [Status::Done, Status::NotStarted]);
+        saved.add(SavedProgress::read(r#"{"lessons": {"incident-order": {"passed": true}}}"#).0);
+        assert_eq!(status(&saved, "keys"), Status::TestedOut);
     }
 
     #[test]
@@ -144,22 +145,22 @@ mod tests {
         let lesson = lab_lessons::lesson("keys").expect("a lesson");
         let questions = test_questions(&lesson);
         for (first_try, expected) in [(true, Status::TestedOut), (false, Status::NotStarted)] {
-            let mut memory = Memory::default();
-            memory.add_first_answer(&lesson, &questions[0].name, first_try);
-            assert_eq!(status(&memory, "keys"), Status::NotStarted);
-            questions.iter().for_each(|it| memory.add_first_answer(&lesson, &it.name, true));
-            let (restored, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
+            let mut saved = SavedProgress::default();
+            saved.add_first_answer(&lesson, &questions[0].name, first_try);
+            assert_eq!(status(&saved, "keys"), Status::NotStarted);
+            questions.iter().for_each(|it| saved.add_first_answer(&lesson, &it.name, true));
+            let (restored, _) = SavedProgress::from_file(&saved.to_file()).expect("the file is readable");
             assert_eq!(status(&restored, "keys"), expected);
         }
     }
 
     #[test]
     fn only_a_new_learner_defaults_to_the_core_path() {
-        let followed = |memory: &Memory| {
-            let (restored, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
+        let followed = |saved: &SavedProgress| {
+            let (restored, _) = SavedProgress::from_file(&saved.to_file()).expect("the file is readable");
             restored.learning_path().map(|path| path.name)
         };
-        let mut new = Memory::default();
+        let mut new = SavedProgress::default();
         assert_eq!(followed(&new), Some(CORE));
         new.note_progress("keys", LessonProgress::default());
         assert_eq!(followed(&new), Some(CORE));
@@ -168,18 +169,19 @@ mod tests {
             (r#"{"path": "all"}"#, None),
             (r#"{"path": "hour"}"#, Some("hour")),
         ] {
-            let (mut memory, _) = Memory::read(stored);
-            memory.note_progress("isr", LessonProgress::default());
+            let (mut saved, _) = SavedProgress::read(stored);
+            saved.note_progress("isr", LessonProgress::default());
             let mut importing = new.clone();
-            importing.add(memory.clone());
-            assert_eq!([followed(&memory), followed(&importing)], [expected; 2], "{stored}");
+            importing.add(saved.clone());
+            assert_eq!([followed(&saved), followed(&importing)], [expected; 2], "{stored}");
         }
     }
 
     #[test]
     fn lessons_that_an_older_release_marked_as_passed_stay_done() {
-        let (memory, _) =
-            Memory::read(r#"{"lessons": {"incident-order": {"passed": true}, "keys": {"step": 0, "passed": true}}}"#);
-        assert_eq!(status(&memory, "keys"), Status::Done);
+        let (saved, _) = SavedProgress::read(
+            r#"{"lessons": {"incident-order": {"passed": true}, "keys": {"step": 0, "passed": true}}}"#,
+        );
+        assert_eq!(status(&saved, "keys"), Status::Done);
     }
 }

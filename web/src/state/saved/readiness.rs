@@ -7,7 +7,7 @@
 use lab_common::order::Order;
 use lab_lessons::interview::{LEVELS, modules};
 
-use super::{Answer, Memory, Scoring};
+use super::{Answer, SavedProgress, Scoring};
 
 pub(crate) const RECENT: usize = 5;
 pub(crate) const SOLID: usize = 4;
@@ -94,8 +94,8 @@ impl Topic {
 }
 
 impl Readiness {
-    pub(crate) fn of(memory: &Memory) -> Self {
-        let answers = Vec::from_iter(memory.answers.iter().rev().map(|answer| (answer.topic(), answer)));
+    pub(crate) fn of(saved: &SavedProgress) -> Self {
+        let answers = Vec::from_iter(saved.answers.iter().rev().map(|answer| (answer.topic(), answer)));
         let topic = |name| {
             let own = Vec::from_iter(answers.iter().filter(|(topic, _)| *topic == Some(name)).map(|(_, it)| *it));
             Topic {
@@ -142,7 +142,7 @@ mod tests {
     }
 
     fn readiness(answers: impl IntoIterator<Item = Answer>) -> Readiness {
-        Readiness::of(&Memory { answers: Vec::from_iter(answers), ..Memory::default() })
+        Readiness::of(&SavedProgress { answers: Vec::from_iter(answers), ..SavedProgress::default() })
     }
 
     #[test]
