@@ -1,6 +1,6 @@
 //! The one fold over a cluster's typed events from which all motion comes: what was sent, over which links, and what changed.
 //!
-//! It knows nothing of screen time. The [film](crate::motion) and a lesson's reel decide what to show of it, and when.
+//! It knows nothing of screen time. The [live scheduler](crate::motion) and a step's scheduler decide what to show of it, and when.
 
 mod frames;
 mod history;
@@ -17,7 +17,7 @@ use lab_runtime::{
 };
 
 pub use self::{
-    history::{Ballot, History, Mark, NOBODY, Shift},
+    history::{Ballot, History, Mark, MarkChange, NOBODY},
     transfer::{Channel, Content, Transfer},
 };
 
@@ -26,7 +26,7 @@ const MAX_BALLOTS: usize = 2000;
 /// The things that one event sets in motion.
 pub struct Effects {
     pub transfers: Vec<Transfer>,
-    pub shifts: Vec<Shift>,
+    pub shifts: Vec<MarkChange>,
 }
 
 #[derive(Default)]
@@ -35,7 +35,7 @@ pub struct Activity {
     marks: SortedMap<TopicPartition, SortedMap<Mark, Vec<(Time, i64)>>>,
     ballots: Vec<Ballot>,
     /// The shifts of the event that is being observed.
-    shifts: Vec<Shift>,
+    shifts: Vec<MarkChange>,
 
     // The roles in which processes have been seen. In a combined cluster, a voter is a broker too.
     pub(crate) brokers: SortedSet<NodeId>,
@@ -89,7 +89,7 @@ impl Activity {
     }
 
     /// Adds the assignments in a real cluster's `view`, because its consumers report no events.
-    pub(crate) fn observe_assignments(&mut self, view: &ClusterView) -> Vec<Shift> {
+    pub(crate) fn observe_assignments(&mut self, view: &ClusterView) -> Vec<MarkChange> {
         self.now = self.now.max(view.at);
         for group in view.groups().iter().filter(|group| group.group_type != GroupType::Share) {
             for member in &group.members {
@@ -181,7 +181,7 @@ impl Activity {
         match event.kind {
             EventKind::Appended { base_offset: from, last_offset, .. } => {
                 let to = last_offset + 1;
-                self.shifts.push(Shift { partition: partition.clone(), mark: Mark::LogEnd(node), from, to });
+                self.shifts.push(MarkChange { partition: partition.clone(), mark: Mark::LogEnd(node), from, to });
                 self.count_unread(node, partition, from - to);
             }
             EventKind::HighWatermark { to, as_leader: true, .. } => {

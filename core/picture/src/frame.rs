@@ -18,7 +18,7 @@ pub use self::{
     timers::{Countdown, Timer, Timers},
 };
 use crate::{
-    activity::{Mark, Shift, Transfer, evict},
+    activity::{Mark, MarkChange, Transfer, evict},
     place::Place,
 };
 
@@ -71,13 +71,13 @@ pub struct Frame {
     /// Everything that is on its way, with the share of that way which it has covered.
     pub flights: Vec<(Flight, f64)>,
     /// The marks that are gliding to the place of their present value, with the share that they have covered.
-    pub slides: Vec<(Shift, f64)>,
+    pub slides: Vec<(MarkChange, f64)>,
     /// The time-outs that the picture names in words.
     pub countdowns: Vec<Countdown>,
 }
 
 impl Frame {
-    pub fn slide(&self, partition: &TopicPartition, mark: &Mark) -> Option<&(Shift, f64)> {
+    pub fn slide(&self, partition: &TopicPartition, mark: &Mark) -> Option<&(MarkChange, f64)> {
         self.slides.iter().rfind(|(shift, _)| shift.partition == *partition && shift.mark == *mark)
     }
 
@@ -119,7 +119,7 @@ struct Timed<T> {
 pub struct Schedule {
     pub clock: Clock,
     flights: Vec<Timed<Flight>>,
-    slides: Vec<Timed<Shift>>,
+    slides: Vec<Timed<MarkChange>>,
 }
 
 impl Schedule {
@@ -137,7 +137,7 @@ impl Schedule {
         insert(&mut self.flights, flight, span, arrives_at);
     }
 
-    pub(crate) fn add_slide(&mut self, shift: Shift, span: Range<f64>) {
+    pub(crate) fn add_slide(&mut self, shift: MarkChange, span: Range<f64>) {
         insert(&mut self.slides, shift, span, Time::ZERO);
     }
 

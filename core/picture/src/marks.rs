@@ -13,7 +13,7 @@ use lab_runtime::{
     },
 };
 
-use crate::rows::{Card, Chip, Line, Party, Shelf, Stamp, Tile, TileKind, Tone};
+use crate::rows::{Card, Chip, Line, Participant, Shelf, Stamp, Tile, TileKind, Tone};
 
 /// The number of metadata records that fit on a phone.
 const METADATA_COLUMNS: usize = 5;
@@ -48,8 +48,9 @@ pub fn placement(view: &ClusterView, partitions: &[&Headline]) -> Vec<Card> {
             None if leads == 0 => ("Leads none".into(), Tone::Plain),
             None => (format!("Leads {leads}"), Tone::Plain),
         };
-        let party = Party { part: format!("broker:{}", node.id), name: format!("Broker {}", node.id), state, tone };
-        Card { name: node.id.to_string(), party, gauge: None, chips }
+        let participant =
+            Participant { part: format!("broker:{}", node.id), name: format!("Broker {}", node.id), state, tone };
+        Card { name: node.id.to_string(), participant, gauge: None, chips }
     };
     let mut brokers: Vec<&NodeView> = view.nodes.iter().filter(|node| node.kind != NodeKind::Controller).collect();
     brokers.sort_by_key(|node| (&node.rack, node.id));
@@ -74,7 +75,7 @@ pub fn replica_chip(partition: &PartitionView, broker: NodeId) -> Option<Chip> {
 }
 
 /// Returns a controller with its role in the quorum (KIP-595).
-pub fn voter(node: &NodeView) -> Party {
+pub fn voter(node: &NodeView) -> Participant {
     let role = |controller: &ControllerView| {
         let (role, tone) = match controller.role {
             QuorumRole::Leader => ("Active", Tone::Leader),
@@ -87,7 +88,7 @@ pub fn voter(node: &NodeView) -> Party {
     };
     let process = process_state(node.process).map(|(state, tone)| (state.to_owned(), tone));
     let (state, tone) = process.or(node.controller.as_ref().map(role)).unwrap_or_default();
-    Party { part: format!("controller:{}", node.id), name: format!("Controller {}", node.id), state, tone }
+    Participant { part: format!("controller:{}", node.id), name: format!("Controller {}", node.id), state, tone }
 }
 
 /// Returns the offset from which the newest records of the longest metadata log fill a row.

@@ -16,21 +16,21 @@ use lab_diagnosis::cluster;
 use lab_runtime::view::{ClusterView, ProcessState};
 
 pub use self::{
-    bootstrap::Discovery,
+    bootstrap::ProducerKnowledge,
     wires::{Wire, WireState},
 };
 use crate::{
     frame::Timer,
     marks,
-    quorum::Headcount,
-    rows::{Card, Line, Party, Tile, Tone},
+    quorum::VoterCount,
+    rows::{Card, Line, Participant, Tile, Tone},
 };
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Nodes {
     /// The racks, each with the name by which nodes refer to it.
-    pub racks: Vec<(String, Party)>,
-    pub majority: Option<Headcount>,
+    pub racks: Vec<(String, Participant)>,
+    pub majority: Option<VoterCount>,
     pub nodes: Vec<Node>,
     pub wires: Vec<Wire>,
 }
@@ -49,17 +49,17 @@ pub struct Node {
 pub enum Contents {
     Controller {
         timer: Option<Timer>,
-        ballots: Option<Headcount>,
+        ballots: Option<VoterCount>,
         log: Option<Vec<Tile>>,
         /// Each broker, with the number of those records that it has applied.
-        positions: Vec<(Party, usize)>,
+        positions: Vec<(Participant, usize)>,
     },
     /// For each of the card's chips, the newest records of that replica.
     Broker(Vec<Vec<Tile>>),
     /// The number of records that have not been acknowledged.
     Producer(u64),
     /// A producer, with what it knows of the cluster.
-    Discovery(Discovery),
+    Discovery(ProducerKnowledge),
     /// The newest records that it has read.
     Consumer(Vec<Tile>),
 }
@@ -178,7 +178,7 @@ impl Nodes {
         let has_quorum = selection.control.is_some_and(|control| control != Control::Observers);
         Self {
             racks: racks(view, &nodes),
-            majority: Headcount::of_available(view).filter(|_| has_quorum),
+            majority: VoterCount::of_available(view).filter(|_| has_quorum),
             wires: wires::between(&nodes, view, &headlines),
             nodes,
         }
@@ -193,13 +193,13 @@ impl Nodes {
     /// Describes the picture, one part in each string.
     pub(crate) fn marks(&self) -> Vec<String> {
         let mut marks = Vec::from_iter(self.majority.map(|it| it.to_string()));
-        marks.extend(self.racks.iter().map(|(_, party)| party.to_string()));
+        marks.extend(self.racks.iter().map(|(_, participant)| participant.to_string()));
         marks.extend(self.nodes.iter().map(ToString::to_string));
         marks
     }
 }
 
-fn racks(view: &ClusterView, nodes: &[Node]) -> Vec<(String, Party)> {
+fn racks(view: &ClusterView, nodes: &[Node]) -> Vec<(String, Participant)> {
     let mut names = Vec::from_iter(nodes.iter().filter_map(|node| node.rack.clone()));
     names.order_by(Ord::cmp);
     names.dedup();
@@ -207,14 +207,15 @@ fn racks(view: &ClusterView, nodes: &[Node]) -> Vec<(String, Party)> {
     let rack = |name: String| {
         let mut own = view.nodes.iter().filter(|node| node.rack.as_ref() == Some(&name));
         let mut drawn = nodes.iter().filter(|node| node.rack.as_ref() == Some(&name));
-        let has_client = drawn.any(|node| node.tier() == Tier::Clients && node.card.party.tone != Tone::Down);
+        let has_client = drawn.any(|node| node.tier() == Tier::Clients && node.card.participant.tone != Tone::Down);
         let (state, tone) = if !has_client && own.all(|node| node.process == ProcessState::Down) {
             ("Off", Tone::Down)
         } else {
             ("", Tone::Plain)
         };
-        let party = Party { part: format!("rack:{name}"), name: format!("Rack {name}"), state: state.into(), tone };
-        (name, party)
+        let participant =
+            Participant { part: format!("rack:{name}"), name: format!("Rack {name}"), state: state.into(), tone };
+        (name, participant)
     };
     names.into_iter().map(rack).collect()
 }

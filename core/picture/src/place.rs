@@ -40,10 +40,10 @@ pub enum Spot {
     Whole,
     /// The row's icon.
     Head,
-    /// The parties of a row of messages.
+    /// The participants of a row of messages.
     Left,
     Right,
-    /// The end of the latest message at the right party.
+    /// The end of the latest message at the right participant.
     Inbox,
     /// A record's offset, or an index on a shelf.
     Column(i64),

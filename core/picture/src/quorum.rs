@@ -11,19 +11,19 @@ use lab_runtime::{
 
 use crate::{
     marks,
-    rows::{Party, Tone},
+    rows::{Participant, Tone},
 };
 
 /// Some of the voters, counted against a majority of all, including those that are down (KIP-595).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Headcount {
+pub struct VoterCount {
     pub count: usize,
     pub voters: usize,
     /// The word for what is counted.
     pub noun: &'static str,
 }
 
-impl Headcount {
+impl VoterCount {
     /// Counts the voters that run and reach each other, if the voters are known.
     pub fn of_available(view: &ClusterView) -> Option<Self> {
         let voters = cluster::voters(view).len();
@@ -50,17 +50,17 @@ impl Headcount {
     }
 }
 
-impl fmt::Display for Headcount {
+impl fmt::Display for VoterCount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} of {} {}, {} needed", self.count, self.voters, self.noun, self.needed())
     }
 }
 
 /// Returns a controller with its role (KIP-595, KIP-996).
-pub fn voter(node: &NodeView, has_epoch: bool) -> Party {
-    let party = marks::voter(node);
+pub fn voter(node: &NodeView, has_epoch: bool) -> Participant {
+    let participant = marks::voter(node);
     let Some(log) = node.controller.as_ref().filter(|it| node.process == ProcessState::Alive && !it.is_observer) else {
-        return party;
+        return participant;
     };
     let in_epoch = if has_epoch { format!(", epoch {}", log.epoch) } else { String::new() };
 
@@ -75,15 +75,15 @@ pub fn voter(node: &NodeView, has_epoch: bool) -> Party {
         (QuorumRole::Unattached, None) => (format!("No leader{in_epoch}"), Tone::Bad),
         (QuorumRole::Resigned, _) => (format!("Resigned{in_epoch}"), Tone::Bad),
     };
-    Party { state, tone, ..party }
+    Participant { state, tone, ..participant }
 }
 
 /// Returns the votes that the quorum's `leader` has won in its epoch, if the voters' own states still show a majority.
-pub(crate) fn winning_votes(view: &ClusterView, leader: NodeId) -> Option<Headcount> {
+pub(crate) fn winning_votes(view: &ClusterView, leader: NodeId) -> Option<VoterCount> {
     let own = view.node(leader).filter(|node| cluster::runs(node))?.controller.as_ref()?;
     let others =
         cluster::controllers(view).filter(|node| node.id != leader).filter_map(|node| node.controller.as_ref());
     let count = 1 + others.filter(|it| it.epoch == own.epoch && it.voted_for == Some(leader)).count();
-    let votes = Headcount { count, voters: own.voters.len(), noun: "votes" };
+    let votes = VoterCount { count, voters: own.voters.len(), noun: "votes" };
     (own.role == QuorumRole::Leader && votes.is_majority()).then_some(votes)
 }

@@ -12,7 +12,7 @@ use crate::{
 
 /// The standing of a replica in its partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum ReplicaStanding {
     Leader,
     /// The controller has elected it, but it has not learned of that yet.
     Elected,
@@ -29,7 +29,7 @@ pub enum Standing {
     NoLog,
 }
 
-impl Standing {
+impl ReplicaStanding {
     pub fn of(view: &ClusterView, headline: &Headline, broker: NodeId) -> Self {
         let partition = &headline.partition;
         let is_up = view.node(broker).is_some_and(|node| node.process != ProcessState::Down);

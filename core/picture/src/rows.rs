@@ -9,8 +9,8 @@ pub use lab_diagnosis::Tone;
 use lab_runtime::machine::Time;
 
 pub use self::{
-    series::{Band, Period, Shade},
-    traffic::{Rate, Station, Stream, Traffic},
+    series::{Band, Period, StateColour},
+    traffic::{Rate, Stream, StreamEndpoint, Traffic},
 };
 use crate::{
     Scene,
@@ -29,7 +29,7 @@ pub struct Picture {
 pub struct Row {
     /// The name by which callouts and controls refer to the row, such as `lane:A`.
     pub id: String,
-    pub party: Party,
+    pub participant: Participant,
     /// The offsets of the row's columns, if it is about records.
     pub axis: Option<Axis>,
     pub body: Body,
@@ -46,7 +46,7 @@ pub struct Axis {
 
 /// A part of the cluster, with one line on its state.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Party {
+pub struct Participant {
     /// The name by which the text links to it, such as `broker:1`.
     pub part: String,
     pub name: String,
@@ -139,21 +139,21 @@ pub struct Stamp {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Lane {
-    pub deeds: Vec<Deed>,
+    pub statuses: Vec<RecordStatus>,
     pub jump: Option<Jump>,
 }
 
 /// What a client did with one record.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Deed {
+pub struct RecordStatus {
     pub offset: i64,
     pub key: Option<String>,
-    pub kind: DeedKind,
+    pub kind: RecordStatusKind,
     pub text: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeedKind {
+pub enum RecordStatusKind {
     Done,
     /// Done, although the group had done it before.
     Again,
@@ -186,8 +186,8 @@ pub struct Count {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Messages {
-    /// The party on the right. The row's own is on the left.
-    pub other: Party,
+    /// The participant on the right. The row's own is on the left.
+    pub other: Participant,
     /// The number of earlier messages that are not drawn.
     pub folded: usize,
     pub hops: Vec<Hop>,
@@ -199,7 +199,7 @@ pub struct Hop {
     pub event: u64,
     pub at: Time,
     pub heading: Heading,
-    /// What the left party did, the message, and what the right party did.
+    /// What the left participant did, the message, and what the right participant did.
     pub texts: [String; 3],
     pub is_lost: bool,
     pub tone: Tone,
@@ -209,7 +209,7 @@ pub struct Hop {
 pub enum Heading {
     Right,
     Left,
-    /// Something that a party did without a message.
+    /// Something that a participant did without a message.
     Nowhere,
 }
 
@@ -218,7 +218,7 @@ pub struct Group {
     pub topic: String,
     pub queues: Vec<Queue>,
     /// The members that have no partition, and those that have stopped during the step.
-    pub others: Vec<Party>,
+    pub others: Vec<Participant>,
 }
 
 /// A partition, with the consumer that reads it.
@@ -228,13 +228,13 @@ pub struct Queue {
     pub exists: bool,
     /// The group's lag, if the row shows it.
     pub lag: Option<i64>,
-    pub reader: Party,
+    pub reader: Participant,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Card {
     pub name: String,
-    pub party: Party,
+    pub participant: Participant,
     /// The filled share of a bar, in percent.
     pub gauge: Option<i64>,
     pub chips: Vec<Chip>,
@@ -291,7 +291,7 @@ pub struct Note {
     pub is_due: bool,
 }
 
-impl fmt::Display for Party {
+impl fmt::Display for Participant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.state.is_empty() { f.write_str(&self.name) } else { write!(f, "{} ({})", self.name, self.state) }
     }
@@ -299,7 +299,7 @@ impl fmt::Display for Party {
 
 impl fmt::Display for Card {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.party)?;
+        write!(f, "{}", self.participant)?;
         self.chips.iter().try_for_each(|chip| write!(f, ", {} {}", chip.text, chip.role))
     }
 }
@@ -357,7 +357,7 @@ impl Row {
                 tiles.chain(pins).chain(stamps).collect()
             }
             Body::Lane(lane) => {
-                lane.deeds.iter().map(|deed| format!("Offset {}: {}", deed.offset, deed.text)).collect()
+                lane.statuses.iter().map(|status| format!("Offset {}: {}", status.offset, status.text)).collect()
             }
             Body::Tally(counts) => counts.iter().map(|it| format!("Offset {}: {}×", it.offset, it.times)).collect(),
             Body::Messages(messages) => {
@@ -392,7 +392,7 @@ impl Row {
 impl fmt::Display for Picture {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for row in &self.rows {
-            writeln!(f, "{}: {}", row.party, row.marks().join("; "))?;
+            writeln!(f, "{}: {}", row.participant, row.marks().join("; "))?;
             for note in row.notes.iter().filter(|note| note.is_due) {
                 writeln!(f, "  {}. {}", note.number.unwrap_or_default(), note.text)?;
             }

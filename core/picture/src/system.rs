@@ -1,10 +1,10 @@
 //! The wired picture of a system: its actors, the topics, tables and queues in which they meet, and the wires between them.
 //!
-//! Everything is derived from the cluster's view and events. The page puts the actors in one line and the stations in
+//! Everything is derived from the cluster's view and events. The page puts the actors in one line and the data stores in
 //! another, and lays every wire in the space between the two, so that no wire can cross a part.
 
 mod actors;
-mod stations;
+mod data_stores;
 mod text;
 mod wiring;
 mod work;
@@ -21,7 +21,7 @@ use crate::{
     activity::Channel,
     frame::Flight,
     place::Spot,
-    rows::{Party, Pin, Tile, Tone},
+    rows::{Participant, Pin, Tile, Tone},
 };
 
 /// The ID of the row that draws a system.
@@ -30,7 +30,7 @@ pub const ROW: &str = "system";
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct System {
     pub actors: Vec<Actor>,
-    pub stations: Vec<Station>,
+    pub data_stores: Vec<DataStore>,
     pub wires: Vec<Wire>,
 }
 
@@ -39,18 +39,18 @@ pub struct System {
 pub struct Actor {
     /// The name of its first client, such as `T1`.
     pub name: String,
-    pub party: Party,
+    pub participant: Participant,
     /// The ID and the name of each client.
     pub clients: Vec<(NodeId, String)>,
     pub work: Option<Work>,
-    pub stages: Vec<Stage>,
+    pub stages: Vec<ConnectorStage>,
     /// Its state stores, and the tables that no other actor uses.
     pub tables: Vec<Table>,
 }
 
 /// A connector's converter, or one of its transformations.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Stage {
+pub struct ConnectorStage {
     pub name: String,
     /// The value that it has made of the actor's record.
     pub value: Option<String>,
@@ -70,7 +70,7 @@ pub struct Work {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Table {
     pub name: String,
-    pub party: Party,
+    pub participant: Participant,
     pub rows: Vec<TableRow>,
     /// The number of rows, including those that the view leaves out.
     pub size: usize,
@@ -87,10 +87,10 @@ pub struct TableRow {
 
 /// A partition, a queue or a shared table.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Station {
+pub struct DataStore {
     /// Its name, such as `orders-0`.
     pub name: String,
-    pub party: Party,
+    pub participant: Participant,
     pub area: Area,
     /// Whether it is one of several tables that a database transaction writes together.
     pub is_atomic: bool,
@@ -164,18 +164,18 @@ impl System {
     pub fn of(source: &Source<'_>) -> Self {
         let mut actors = source.actors();
         let mut wires = source.wires(&actors);
-        let stations = source.stations(&mut actors, &wires);
+        let data_stores = source.data_stores(&mut actors, &wires);
 
-        let mut system = Self { actors, stations, wires: Vec::new() };
+        let mut system = Self { actors, data_stores, wires: Vec::new() };
         wires.retain(|wire| system.index_of(&wire.from).is_some() && system.index_of(&wire.to).is_some());
         system.wires = wires;
         system
     }
 
-    /// Returns the position of a part among the actors followed by the stations.
+    /// Returns the position of a part among the actors followed by the data stores.
     pub fn index_of(&self, name: &str) -> Option<usize> {
         let actors = self.actors.iter().map(|actor| &actor.name);
-        actors.chain(self.stations.iter().map(|station| &station.name)).position(|it| it == name)
+        actors.chain(self.data_stores.iter().map(|data_store| &data_store.name)).position(|it| it == name)
     }
 
     pub fn actor_of(&self, client: NodeId) -> Option<&Actor> {

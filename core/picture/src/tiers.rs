@@ -4,7 +4,7 @@
 
 use std::ops::RangeInclusive;
 
-use crate::rows::{Party, Tile, Tone};
+use crate::rows::{Participant, Tile, Tone};
 
 /// The names of the parts that are neither a client nor a log.
 pub const REGISTRY: &str = "registry";
@@ -18,10 +18,10 @@ pub struct Tiers {
     /// The lanes of the writer's partitioner. It has some if the logs are the partitions of one topic.
     pub lanes: Vec<Lane>,
     /// The title of the area that holds the logs.
-    pub kafka: Party,
+    pub kafka: Participant,
     pub logs: Vec<Log>,
     pub registry: Option<Registry>,
-    pub coordinator: Option<Party>,
+    pub coordinator: Option<Participant>,
     pub transaction: Option<Transaction>,
     pub readers: Vec<Actor>,
     /// Whether the course has introduced keys, and offsets.
@@ -33,7 +33,7 @@ pub struct Tiers {
 pub struct Actor {
     /// The name of its client, such as `T1`.
     pub name: String,
-    pub party: Party,
+    pub participant: Participant,
     /// Its state where there is little space.
     pub brief: String,
     /// The term for it, in the step that introduces that term.
@@ -43,12 +43,12 @@ pub struct Actor {
     pub slots: usize,
     /// The number of records at the start of `tray` that it has sent.
     pub sent: usize,
-    pub supply: Supply,
+    pub record_source: RecordSource,
 }
 
 /// How records reach an actor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Supply {
+pub enum RecordSource {
     None,
     /// The writer calls it as the one with this index.
     Call {
@@ -73,7 +73,7 @@ pub struct Lane {
 pub struct Log {
     /// The name of its partition, such as `orders-0`.
     pub name: String,
-    pub party: Party,
+    pub participant: Participant,
     /// The offset of the first slot.
     pub first: i64,
     pub slots: usize,
@@ -84,7 +84,7 @@ pub struct Log {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Registry {
-    pub party: Party,
+    pub participant: Participant,
     /// The ID and the fields of each of the newest schemas.
     pub schemas: Vec<(u32, String)>,
 }
@@ -131,13 +131,13 @@ impl Tiers {
     pub fn parts(&self) -> Vec<String> {
         let mut parts = self.subjects().split_off(self.actors().count() + self.logs.len());
         parts.extend(self.actors().flat_map(Actor::parts));
-        parts.extend(self.logs.iter().map(|log| log.party.part.clone()));
+        parts.extend(self.logs.iter().map(|log| log.participant.part.clone()));
         parts
     }
 
     /// Describes each part, for screen readers and for the lesson check.
     pub fn marks(&self) -> Vec<String> {
-        let mut marks = vec![self.list(&self.writer.party, &self.writer.tray)];
+        let mut marks = vec![self.list(&self.writer.participant, &self.writer.tray)];
         marks.extend(self.lanes.iter().map(|lane| match (&lane.key, lane.choice) {
             (None, _) => "A record without a key may go to any partition".into(),
             (Some(key), None) => format!("The key {key} is not hashed yet"),
@@ -146,31 +146,35 @@ impl Tiers {
                 format!("The key {key} has the hash {hash}: partition {partition}")
             }
         }));
-        marks.extend(self.logs.iter().map(|log| self.list(&log.party, &log.tiles)));
+        marks.extend(self.logs.iter().map(|log| self.list(&log.participant, &log.tiles)));
         marks.extend(self.transaction.iter().map(|it| it.text.to_owned()));
         marks.extend(self.coordinator.iter().map(ToString::to_string));
-        if let Some(Registry { party, schemas }) = &self.registry {
-            marks.push(party.to_string());
+        if let Some(Registry { participant, schemas }) = &self.registry {
+            marks.push(participant.to_string());
             marks.extend(schemas.iter().map(|(id, fields)| format!("ID {id} is {fields}")));
         }
 
         for reader in &self.readers {
-            let name = &reader.party.name;
-            marks.push(self.list(&reader.party, &reader.tray));
-            marks.extend(match reader.supply {
-                Supply::Call { is_failing: true, .. } => Some(format!("The call to {name} fails")),
-                Supply::Call { turn, .. } => Some(format!("Call {} goes to {name}", turn + 1)),
-                Supply::Position(offset) => Some(format!("{name} has passed {offset} of the records")),
-                Supply::None | Supply::Subscription => None,
+            let name = &reader.participant.name;
+            marks.push(self.list(&reader.participant, &reader.tray));
+            marks.extend(match reader.record_source {
+                RecordSource::Call { is_failing: true, .. } => Some(format!("The call to {name} fails")),
+                RecordSource::Call { turn, .. } => Some(format!("Call {} goes to {name}", turn + 1)),
+                RecordSource::Position(offset) => Some(format!("{name} has passed {offset} of the records")),
+                RecordSource::None | RecordSource::Subscription => None,
             });
         }
         marks
     }
 
-    fn list(&self, party: &Party, tiles: &[Tile]) -> String {
+    fn list(&self, participant: &Participant, tiles: &[Tile]) -> String {
         let texts =
             Vec::from_iter(tiles.iter().map(|it| if self.has_keys { it.to_string() } else { it.value.clone() }));
-        if texts.is_empty() { format!("{party} has no records") } else { format!("{party} has {}", texts.join("; ")) }
+        if texts.is_empty() {
+            format!("{participant} has no records")
+        } else {
+            format!("{participant} has {}", texts.join("; "))
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! The film of simulated clusters, watched frame by frame as the page plays it.
+//! The motion of simulated clusters, watched frame by frame as the page plays it.
 
 use lab_common::id::{EventId, NodeId, TopicPartition};
 use lab_diagnosis::narrative::{Narrative, Narratives};

@@ -20,7 +20,7 @@ use crate::{
 
 /// The files of a lesson that was made from a session.
 #[derive(Debug)]
-pub struct Starter {
+pub struct StarterFiles {
     /// The content of `lesson.toml`.
     pub lesson: String,
     /// The content of `en.md`.
@@ -33,7 +33,7 @@ pub struct Starter {
 ///
 /// # Errors
 /// Fails if the simulation halts, the session is too long, or the lesson would not pass its check.
-pub fn starter(session: &Session) -> Result<Starter, String> {
+pub fn starter(session: &Session) -> Result<StarterFiles, String> {
     let replay = replay::run(session)?;
     let lesson = steps::write(session, &replay.steps);
     let words = text::write(&replay);
@@ -42,6 +42,6 @@ pub fn starter(session: &Session) -> Result<Starter, String> {
     let report = check::check_by(Rules::Basic, &files, Effort { seeds: 1, moments: 0 });
     match report.troubles.first() {
         Some(problem) => Err(format!("the lesson would not pass its check: {problem}")),
-        None => Ok(Starter { lesson, words, skipped: replay.skipped }),
+        None => Ok(StarterFiles { lesson, words, skipped: replay.skipped }),
     }
 }

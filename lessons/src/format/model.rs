@@ -15,7 +15,7 @@ use lab_common::sorted::SortedMap;
 use lab_runtime::machine::Time;
 use lab_sim::goal::Expr;
 
-use self::former::Former;
+use self::former::FormerLesson;
 pub(crate) use self::{
     reader::Reader,
     scenes::{SCENE_LABELS, step_lines, waiting_lines},
@@ -71,7 +71,7 @@ pub struct Lesson {
     pub scripts: Vec<Script>,
     pub quizzes: Vec<Template>,
     pub words: Words,
-    former: Former,
+    former: FormerLesson,
     pub(crate) bank: bank::Bank,
     /// The (file, line number) at which each of the lesson's parts is defined, for diagnostics. The keys name the
     /// parts, as in `step.NAME`, `goal.NAME`, `script.NAME` and `quiz.NAME`.

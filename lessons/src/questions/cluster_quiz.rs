@@ -26,7 +26,7 @@ use lab_sim::{goal::Value, sim::World};
 
 pub use self::{
     audit::{Finding, audit},
-    case::Veto,
+    case::SkipReason,
     chain::{item_of, pose_item, replacement},
     history::{History, Step},
     selection::next_question,
@@ -64,7 +64,7 @@ pub struct Preferences {
 
 /// A question, and its relation to the cluster map.
 #[derive(Clone)]
-pub struct Posed {
+pub struct PosedQuestion {
     pub question: Question,
     pub about: Option<TopicPartition>,
     pub target: Option<Target>,
@@ -80,7 +80,7 @@ pub struct Posed {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
     Node,
-    /// An offset of [`Posed::about`].
+    /// An offset of [`PosedQuestion::about`].
     Offset,
 }
 

@@ -95,10 +95,10 @@ impl Progress {
         if lesson.boss || lasting.len() < 2 {
             return None;
         }
-        let mut rehearsal = Rehearsal::new(lesson, self, world);
-        rehearsal.complete_step(true);
-        rehearsal.progress.step = self.step;
-        let unmet_after = rehearsal.progress.unmet_clauses(lesson);
+        let mut forked = ForkedLesson::new(lesson, self, world);
+        forked.complete_step(true);
+        forked.progress.step = self.step;
+        let unmet_after = forked.progress.unmet_clauses(lesson);
         lasting.retain(|clause| unmet_after.contains(clause));
         let clause = *lasting.iter().find(|clause| !unmet_before.contains(clause)).or(lasting.first())?;
         let key = format!("step.{}", lesson.steps[self.step].name);
@@ -121,7 +121,7 @@ impl Progress {
     /// Plays the rest of the lesson on copies of `world`. `can_act` says whether the current step's lines can still be
     /// performed. An incident has no such lines, so only its goals' `broken` conditions decide.
     pub fn outlook(&self, lesson: &Lesson, world: &World, can_act: bool) -> Outlook {
-        let finishes = |acts| Rehearsal::new(lesson, self, world).finishes(acts);
+        let finishes = |acts| ForkedLesson::new(lesson, self, world).finishes(acts);
         match () {
             () if self.has_missed_goal(lesson) => Outlook::Lost,
             () if lesson.boss || !lesson.has_scenes() => Outlook::NeedsMove,
@@ -134,13 +134,13 @@ impl Progress {
 
 /// A lesson that is played on a copy of the cluster.
 #[derive(Clone)]
-pub(crate) struct Rehearsal<'a> {
+pub(crate) struct ForkedLesson<'a> {
     lesson: &'a Lesson,
     pub progress: Progress,
     pub world: World,
 }
 
-impl<'a> Rehearsal<'a> {
+impl<'a> ForkedLesson<'a> {
     pub(crate) fn new(lesson: &'a Lesson, progress: &Progress, world: &World) -> Self {
         let (mut world, progress) = (world.clone(), progress.clone());
         world.set_checking(false);
@@ -214,7 +214,7 @@ mod tests {
         let lesson = Lesson::read(&files).expect("a lesson");
         let mut world = World::new(Scenario::parse(&lesson.scenario).expect("a scenario"), lesson.seed);
         world.run_until(lesson.begins_at);
-        let mut run = Rehearsal::new(&lesson, &Progress::begin(&lesson, &world.view()), &world);
+        let mut run = ForkedLesson::new(&lesson, &Progress::begin(&lesson, &world.view()), &world);
         let unmet_before = run.progress.unmet_clauses(&lesson);
         assert!(run.run("pause {leader}") && run.run("wait 2s"));
 

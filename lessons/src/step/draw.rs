@@ -16,7 +16,7 @@ use lab_sim::goal::{Expr, Fact, Value};
 pub(super) use self::declared::series;
 use super::{
     Captions, Plan, StepSpec,
-    picture::{Body, DeedKind, Jump, Note, Party, Picture, Row, Tone},
+    picture::{Body, Jump, Note, Participant, Picture, RecordStatusKind, Row, Tone},
     plan::{PlannedRow, Source},
 };
 use crate::{
@@ -60,8 +60,8 @@ pub(super) fn picture(lesson: &Lesson, plan: &Plan, progress: &Progress, has_sta
 /// Returns the way from a crash in the lane `above` to the first record of the lane `below`.
 fn jump(above: &Body, below: &Body) -> Option<Jump> {
     let (Body::Lane(above), Body::Lane(below)) = (above, below) else { return None };
-    let crash = above.deeds.iter().find(|deed| deed.kind == DeedKind::Crash)?;
-    let resumed = below.deeds.iter().find(|deed| deed.kind != DeedKind::Unknown)?;
+    let crash = above.statuses.iter().find(|status| status.kind == RecordStatusKind::Crash)?;
+    let resumed = below.statuses.iter().find(|status| status.kind != RecordStatusKind::Unknown)?;
     Some(Jump { from: crash.offset, to: resumed.offset })
 }
 
@@ -73,42 +73,42 @@ impl Context<'_> {
             None => !self.has_started,
         };
         let notes: Vec<Note> = notes.iter().map(|note| Note { is_due: is_due(note), ..note.clone() }).collect();
-        let (mut party, body) = match (source, columns) {
+        let (mut participant, body) = match (source, columns) {
             (Source::Log | Source::Replica(_), Some((partition, axis))) => self.log(index, partition, *axis, &notes),
             (Source::Lane { reader, run }, Some((partition, axis))) => self.lane(reader, *run, partition, *axis),
             (Source::Tally { group }, Some((partition, axis))) => self.tally(group, partition, *axis),
             (Source::Group { group, topic, partitions, has_lag }, _) => self.group(group, topic, *partitions, *has_lag),
             (Source::Shares { group }, Some((partition, axis))) => self.shares(group, partition, *axis),
-            (Source::Placement { topic }, _) => (Party::default(), self.placement(topic)),
-            (Source::Nodes(selection), _) => (Party::default(), self.nodes(selection)),
+            (Source::Placement { topic }, _) => (Participant::default(), self.placement(topic)),
+            (Source::Nodes(selection), _) => (Participant::default(), self.nodes(selection)),
             (Source::Metadata { controller, first }, _) => self.metadata(*controller, *first),
             (Source::Files(node), _) => self.files(*node),
-            (Source::Scene(scene), _) => (Party::default(), Body::Scene(*scene)),
-            (Source::System(chosen), _) => (Party::default(), self.system(chosen)),
-            (Source::Tiers(outline), _) => (Party::default(), self.tiers(outline)),
+            (Source::Scene(scene), _) => (Participant::default(), Body::Scene(*scene)),
+            (Source::System(chosen), _) => (Participant::default(), self.system(chosen)),
+            (Source::Tiers(outline), _) => (Participant::default(), self.tiers(outline)),
             (Source::Declared(at), _) => self.declared(*at),
             (_, None) => unreachable!("a row about records is planned with its columns"),
         };
-        self.rename(&mut party, id);
-        Row { id: id.clone(), party, axis: columns.as_ref().map(|(_, axis)| *axis), body, notes }
+        self.rename(&mut participant, id);
+        Row { id: id.clone(), participant, axis: columns.as_ref().map(|(_, axis)| *axis), body, notes }
     }
 
-    /// Applies the line `- name: ID | Name | State` to `party`. An empty field keeps what was computed, and so does the
-    /// state of a party that is down.
-    fn rename(&self, party: &mut Party, id: &str) {
+    /// Applies the line `- name: ID | Name | State` to `participant`. An empty field keeps what was computed, and so does the
+    /// state of a participant that is down.
+    fn rename(&self, participant: &mut Participant, id: &str) {
         let fields = self.captions.named("name", id, &self.plan.opening.variables).unwrap_or_default();
         let field =
             |at: usize| fields.get(at).map(|it| self.variables.fill_known_sentences(it)).filter(|it| !it.is_empty());
         if let Some(name) = field(0) {
-            party.name = name;
+            participant.name = name;
         }
-        if let Some(state) = field(1).filter(|_| party.tone != Tone::Down) {
-            party.state = state;
+        if let Some(state) = field(1).filter(|_| participant.tone != Tone::Down) {
+            participant.state = state;
         }
     }
 
-    /// Returns the party that `part` names, such as `consumer:A`, with the state of its process.
-    fn party(&self, part: &str) -> Party {
+    /// Returns the participant that `part` names, such as `consumer:A`, with the state of its process.
+    fn participant(&self, part: &str) -> Participant {
         let (kind, name) = part.split_once(':').unwrap_or((part, ""));
         let id = name.parse().ok().map(NodeId);
         let process = match kind {
@@ -128,7 +128,7 @@ impl Context<'_> {
         let is_application = self.view.applications().any(|it| it.consumer.name == name);
         let kind = if is_application { "application" } else { kind };
         let name = self.lesson.labels.get(name).cloned().unwrap_or_else(|| capitalized(&format!("{kind} {name}")));
-        Party { part: part.into(), name, state: state.into(), tone }
+        Participant { part: part.into(), name, state: state.into(), tone }
     }
 
     /// Returns the state of a consumer that is not running.

@@ -3,14 +3,14 @@
 //!
 //! `raw` and `read` load the declaration, which is in this file. `run` simulates a step in advance, `plan` derives
 //! from its ending what to draw, and `draw` fills the rows of a `picture`. `wiring` joins them to each other and to
-//! the rest of the `cast`, which gives their `surroundings`, and `scheduler` sets them in motion.
+//! the rest of the `participants`, which gives their `surroundings`, and `scheduler` sets them in motion.
 //! The page turns that into HTML.
 //!
 //! Only the page uses this module, so its names may change between releases.
 
-mod cast;
 pub(crate) mod closing;
 mod draw;
+mod participants;
 pub mod places;
 mod plan;
 mod prediction;
@@ -69,7 +69,7 @@ pub struct StepSpec {
     pub(crate) options: Vec<(String, Option<Expr>)>,
     /// The option that the text of a prediction treats as correct.
     pub(crate) right: Option<String>,
-    pub play: Option<Play>,
+    pub play: Option<FreeStep>,
     /// Whether the step has no `subject`, so that it draws its rows only when "Show me" plays its question.
     pub(crate) is_on_request: bool,
     /// For such a question, the index of the step whose picture and highlights it uses.
@@ -80,7 +80,7 @@ pub struct StepSpec {
 
 /// A free step, in which each try is a new run of the lesson's scenario.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Play {
+pub struct FreeStep {
     pub knobs: Vec<Knob>,
     /// The statements to append to the scenario, with the knobs as placeholders.
     pub(crate) setting: Option<String>,
@@ -261,7 +261,7 @@ impl Domain {
     }
 }
 
-/// Returns the direction of `step`, if its lesson is directed.
+/// Returns the specification of `step`, if its lesson is directed.
 pub fn of(step: &Step) -> Option<&StepSpec> {
     step.scene.as_ref()?.spec.as_deref()
 }

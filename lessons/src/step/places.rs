@@ -6,7 +6,7 @@ use lab_runtime::view::{ClusterView, ProcessState};
 
 use super::{
     Plan,
-    picture::{Body, Group, Party, Picture, Row, Tone},
+    picture::{Body, Group, Participant, Picture, Row, Tone},
 };
 
 /// The part that stands for whichever controller is active.
@@ -28,33 +28,40 @@ pub fn process(view: &ClusterView, part: &str) -> Option<NodeId> {
     }
 }
 
-/// Returns the parties that `row` draws, each with its place.
-pub fn parties(row: &Row) -> Vec<(&Party, Place)> {
-    let mut parties = vec![(&row.party, Spot::Whole)];
+/// Returns the participants that `row` draws, each with its place.
+pub fn participants(row: &Row) -> Vec<(&Participant, Place)> {
+    let mut participants = vec![(&row.participant, Spot::Whole)];
     match &row.body {
-        Body::Messages(messages) => parties = vec![(&row.party, Spot::Left), (&messages.other, Spot::Right)],
-        Body::Cards(_) | Body::Nodes(_) => {
-            parties.extend(row.body.cards().into_iter().map(|card| (&card.party, Spot::Item(card.name.clone()))))
+        Body::Messages(messages) => participants = vec![(&row.participant, Spot::Left), (&messages.other, Spot::Right)],
+        Body::Cards(_) | Body::Nodes(_) => participants
+            .extend(row.body.cards().into_iter().map(|card| (&card.participant, Spot::Item(card.name.clone())))),
+        Body::System(system) => {
+            participants.extend(system.actors.iter().map(|it| (&it.participant, Spot::Item(it.name.clone()))))
         }
-        Body::System(system) => parties.extend(system.actors.iter().map(|it| (&it.party, Spot::Item(it.name.clone())))),
-        Body::Tiers(tiers) => parties.extend(tiers.actors().map(|it| (&it.party, Spot::Item(it.name.clone())))),
+        Body::Tiers(tiers) => {
+            participants.extend(tiers.actors().map(|it| (&it.participant, Spot::Item(it.name.clone()))))
+        }
         Body::Group(group) => {
             let members = group.queues.iter().map(|queue| &queue.reader).chain(&group.others);
-            parties.extend(members.map(|member| (member, Spot::Item(member.part.clone()))));
+            participants.extend(members.map(|member| (member, Spot::Item(member.part.clone()))));
         }
         _ => {}
     }
-    parties.into_iter().map(|(party, spot)| (party, row.place(spot))).collect()
+    participants.into_iter().map(|(participant, spot)| (participant, row.place(spot))).collect()
 }
 
 pub(super) fn of_part(picture: &Picture, part: &str) -> Option<Place> {
-    picture.rows.iter().flat_map(parties).find(|(party, _)| party.part == part).map(|(_, place)| place)
+    picture.rows.iter().flat_map(participants).find(|(participant, _)| participant.part == part).map(|(_, place)| place)
 }
 
 /// Returns the first place in the rows of the node or client `id`. Of a consumer's runs, the present one counts.
 pub(super) fn in_rows(picture: &Picture, view: &ClusterView, id: NodeId) -> Option<Place> {
-    let own = picture.rows.iter().flat_map(parties).filter(|(party, _)| process(view, &party.part) == Some(id));
-    own.min_by_key(|(party, _)| matches!(party.tone, Tone::Down | Tone::Absent)).map(|(_, place)| place)
+    let own = picture
+        .rows
+        .iter()
+        .flat_map(participants)
+        .filter(|(participant, _)| process(view, &participant.part) == Some(id));
+    own.min_by_key(|(participant, _)| matches!(participant.tone, Tone::Down | Tone::Absent)).map(|(_, place)| place)
 }
 
 /// Returns the place of the node or client `id`: in the rows, or else above them.
@@ -73,12 +80,12 @@ pub(super) fn transaction_coordinator(picture: &Picture) -> Place {
 
 /// Returns the place to which the members of `group` send heartbeats. A row of piles is about the lag, and has none.
 pub(super) fn coordinator(plan: &Plan, picture: &Picture, group: &Group) -> Option<Place> {
-    let is_drawn = plan.cast.knows("coordinator") && group.queues.iter().all(|queue| queue.lag.is_none());
+    let is_drawn = plan.participants.knows("coordinator") && group.queues.iter().all(|queue| queue.lag.is_none());
     is_drawn.then(|| of_part(picture, "coordinator").unwrap_or(Place::Above("group-coordinator")))
 }
 
 /// Returns the part from which the records of `writer` leave for the topic or table `target` on `receiver`. If a row of
-/// messages draws the first stretch of their way, that is its right party.
+/// messages draws the first stretch of their way, that is its right participant.
 pub(super) fn outlet(
     plan: &Plan,
     picture: &Picture,
@@ -89,7 +96,7 @@ pub(super) fn outlet(
 ) -> Place {
     let draws_request = |row: &&Row| {
         let Body::Messages(messages) = &row.body else { return false };
-        let [left, right] = [&row.party, &messages.other].map(|party| process(view, &party.part));
+        let [left, right] = [&row.participant, &messages.other].map(|participant| process(view, &participant.part));
         let is_target = right.is_some() && right == receiver
             || messages.other.part.split_once(':').is_some_and(|it| it.1 == target);
         left == Some(writer) && is_target || right == Some(writer)
@@ -100,7 +107,10 @@ pub(super) fn outlet(
 
     let own = of(picture, view, writer);
     let is_lane = picture.rows.iter().any(|row| matches!(row.body, Body::Lane(_)) && own.spot_in(&row.id).is_some());
-    plan.cast.shelf_of(writer, None).filter(|_| !is_lane).map_or(own, |row| picture.rows[row].place(Spot::Whole))
+    plan.participants
+        .shelf_of(writer, None)
+        .filter(|_| !is_lane)
+        .map_or(own, |row| picture.rows[row].place(Spot::Whole))
 }
 
 /// Returns the state of the node or client `id`.

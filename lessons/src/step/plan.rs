@@ -11,13 +11,12 @@ use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Fact, Value, occurrences};
 
 use super::{
-    Callout, Captions, MAX_COLUMNS, RowKind, StepSpec,
-    cast::Cast,
-    draw, marks, of,
+    Callout, Captions, MAX_COLUMNS, RowKind, StepSpec, draw, marks, of,
+    participants::StepParticipants,
     picture::{Axis, Note, Picture, Tone},
     system::SystemHistory,
     text::with_event,
-    tiers::{self, Outline},
+    tiers::{self, TiersOutline},
 };
 use crate::{
     course::glossary,
@@ -50,7 +49,7 @@ pub struct Plan {
     pub(super) rows: Vec<PlannedRow>,
     /// Whether the course has introduced offsets by this lesson. Before that, logs do not number their records.
     pub(super) has_offsets: bool,
-    pub(super) cast: Cast,
+    pub(super) participants: StepParticipants,
     /// Whether the ending has an actor to the left of the rows, and to their right.
     pub(super) sides: [bool; 2],
     /// The mistakes in the step's declaration that only a run can show.
@@ -102,7 +101,7 @@ pub(super) enum Source {
     Scene(Scene),
     /// The wired picture of the parts with these names, or of all.
     System(Vec<String>),
-    Tiers(Outline),
+    Tiers(TiersOutline),
     /// The row with this index in the step's `rows`.
     Declared(usize),
 }
@@ -160,7 +159,7 @@ impl Plan {
             ends_at: view.at,
             rows: Vec::new(),
             has_offsets,
-            cast: Cast::default(),
+            participants: StepParticipants::default(),
             sides: [false; 2],
             problems: Vec::new(),
         };
@@ -179,7 +178,7 @@ impl Plan {
         }
         plan.number_notes();
         plan.choose_columns(lesson, ending);
-        plan.cast = Cast::of(lesson, &plan, ending);
+        plan.participants = StepParticipants::of(lesson, &plan, ending);
         plan
     }
 
@@ -260,7 +259,7 @@ impl Plan {
                 }
             }
             system::ROW if name.contains(tiers::SEPARATOR) => {
-                add(kind.into(), Source::Tiers(Outline::parse(name, view, &mut self.problems)), None);
+                add(kind.into(), Source::Tiers(TiersOutline::parse(name, view, &mut self.problems)), None);
             }
             // A lesson of an earlier release may have declared a row with this name.
             system::ROW if spec.rows.iter().all(|row| row.name != text) => {

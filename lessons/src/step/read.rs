@@ -8,7 +8,7 @@ use lab_sim::goal::{Expr, Value, event_fields};
 use toml::Spanned;
 
 use super::{
-    Callout, Card, DeclaredRow, Domain, Hop, Knob, Play, RowKind, StepSpec, Track, fields,
+    Callout, Card, DeclaredRow, Domain, FreeStep, Hop, Knob, RowKind, StepSpec, Track, fields,
     picture::{Heading, Tone},
     raw::{RawCallout, RawItem, RawKnob, RawNamed, RawRow},
     run::{HISTORY_MARK, split_condition},
@@ -407,7 +407,7 @@ impl Reader<'_> {
         }
     }
 
-    fn play(&mut self, step: &RawStep, names: &[String]) -> Option<Play> {
+    fn play(&mut self, step: &RawStep, names: &[String]) -> Option<FreeStep> {
         let mut knobs = Vec::new();
         for raw in &step.knobs {
             let Some(knob) = self.knob(raw) else { continue };
@@ -422,7 +422,7 @@ impl Reader<'_> {
             |it: &RawNamed| Some((it.name.get_ref().clone(), self.required_expr(&it.name, &it.holds, "value", names)?));
         let figures = step.figures.iter().filter_map(figure).collect();
         step.setting.iter().for_each(|setting| _ = self.check_placeholders(self.lesson, setting, names));
-        Some(Play {
+        Some(FreeStep {
             knobs,
             setting: step.setting.as_ref().map(|setting| setting.get_ref().clone()),
             target: self.required_expr(&step.name, &step.target, "target", names)?,

@@ -164,8 +164,8 @@ impl StepRun {
             sample(lesson, &premise, &moment.world, &mut opening);
         }
         let mut plan = Plan::new(lesson, opening, &moment.progress);
-        plan.cast.trace(&moment.world, plan.opening.since);
-        plan.cast.add_senders(&moment.world, &plan.opening.view);
+        plan.participants.trace(&moment.world, plan.opening.since);
+        plan.participants.add_senders(&moment.world, &plan.opening.view);
         plan.reserve_sides(lesson, &moment.progress);
         let outcome = Outcome::of(lesson, spec, &moment.progress);
         Self { step, begin, premise, ending: moment, plan, outcome }

@@ -38,12 +38,12 @@ use super::{
 };
 use crate::format::model::Lesson;
 
-/// The screen time for which a reel begins with its premise, before the step's action.
+/// The screen time for which the premise is shown, before the step's action.
 pub const PREMISE_MS: f64 = 250.0;
 
 /// A flight that has no screen time yet.
 #[derive(Clone)]
-struct Cue {
+struct PendingFlight {
     /// The instant at which it is shown. For a frame, that is the last one before it takes effect.
     at: Time,
     flight: Flight,
@@ -59,12 +59,12 @@ enum Reveal {
     Delivery,
 }
 
-impl Cue {
+impl PendingFlight {
     fn at(at: Time, flight: Flight) -> Self {
         Self { at, flight, reveals: None }
     }
 
-    /// Returns the cue of a flight that takes effect at the time `effect`.
+    /// Returns a pending flight that takes effect at the time `effect`.
     fn before(effect: Time, flight: Flight) -> Self {
         Self::at(Time(effect.0.saturating_sub(1)), flight)
     }
@@ -76,7 +76,7 @@ pub struct StepScheduler {
     pub callouts: Vec<f64>,
     /// The screen times at which something has arrived or changed.
     changes: Vec<f64>,
-    reveals: Vec<(Range<f64>, Cue)>,
+    reveals: Vec<(Range<f64>, PendingFlight)>,
     slides: Vec<(Range<f64>, PinSlide)>,
     /// The deadlines that get a countdown while the cluster holds them.
     awaited: Vec<Deadline>,
@@ -88,12 +88,12 @@ impl StepScheduler {
     pub fn new(lesson: &Lesson, run: &StepRun) -> Self {
         let entries = trace::entries(run);
         let samples = samples::draw(lesson, run, &entries);
-        let cues = Context::new(lesson, run, &entries, &samples).cues();
+        let pending_flights = Context::new(lesson, run, &entries, &samples).pending_flights();
 
         let view = run.ending.progress.evidence.view();
         let named = |id| (id, run.plan.actor(lesson, view, &Place::Node(id)).name);
         let clients = view.clients.iter().map(|client| named(client.who().id)).collect();
-        Self { clients, ..schedule::fit(lesson, run, &samples, cues) }
+        Self { clients, ..schedule::fit(lesson, run, &samples, pending_flights) }
     }
 
     /// Returns the screen time of the ending, in milliseconds.
@@ -149,8 +149,11 @@ impl StepScheduler {
             match &mut row.body {
                 Body::Messages(messages) => self.reveal_hops(screen, &row.id, messages),
                 Body::Lane(lane) => {
-                    for (_, cue) in self.reveals.iter().filter(|(span, cue)| cue.at == time && screen < span.end) {
-                        lane.deeds.retain(|deed| cue.flight.to.spot_in(&row.id) != Some(&Spot::Column(deed.offset)));
+                    for (_, pending) in
+                        self.reveals.iter().filter(|(span, pending)| pending.at == time && screen < span.end)
+                    {
+                        lane.statuses
+                            .retain(|status| pending.flight.to.spot_in(&row.id) != Some(&Spot::Column(status.offset)));
                     }
                 }
                 Body::Log(log) => {
@@ -168,8 +171,12 @@ impl StepScheduler {
     /// Makes the message that is on its wire the last of `messages`, which are those of the row with the ID `row`.
     fn reveal_hops(&self, screen: f64, row: &str, messages: &mut Messages) {
         let time = self.time(screen);
-        for (span, cue) in self.reveals.iter().filter(|(span, cue)| cue.at == time || span.contains(&screen)) {
-            let (Some(Reveal::Hop(so_far)), Some(_)) = (&cue.reveals, cue.flight.to.spot_in(row)) else { continue };
+        for (span, pending) in
+            self.reveals.iter().filter(|(span, pending)| pending.at == time || span.contains(&screen))
+        {
+            let (Some(Reveal::Hop(so_far)), Some(_)) = (&pending.reveals, pending.flight.to.spot_in(row)) else {
+                continue;
+            };
             let has_happened = so_far.hops.last().is_some_and(|hop| hop.at <= time);
             if has_happened && span.end <= screen || !has_happened && screen < span.start {
                 continue;

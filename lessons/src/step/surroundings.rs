@@ -13,10 +13,10 @@ use lab_runtime::{
 
 use super::{
     Captions, Plan,
-    cast::{Exchange, Role},
     draw::capitalized,
     marks,
-    picture::{Body, Party, Picture, Row, Tone},
+    participants::{Exchange, Role},
+    picture::{Body, Participant, Picture, Row, Tone},
     places::{self, CONTROLLER},
     wiring,
 };
@@ -34,7 +34,7 @@ pub struct Surroundings {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Actor {
-    pub party: Party,
+    pub participant: Participant,
     pub place: Place,
     pub is_left: bool,
     /// The ID of the row beside which it stands.
@@ -66,7 +66,7 @@ pub enum LinkKind {
     Control,
     /// A member sends heartbeats to its group's coordinator.
     Membership,
-    /// A party of a row of messages holds the neighbouring row.
+    /// A participant of a row of messages holds the neighbouring row.
     Holds,
     /// The rows from one to the other are in the ISR.
     InSync,
@@ -131,14 +131,15 @@ fn is_within(place: &Place, end: &Place) -> bool {
 /// Returns the cards of producers and of the controller in a picture of logs, unless their row has a title.
 fn wired_cards(picture: &Picture) -> Vec<Actor> {
     let has_log = picture.rows.iter().any(|row| matches!(row.body, Body::Log(_)));
-    let is_deck = |row: &&Row| has_log && matches!(row.body, Body::Cards(_)) && row.party.name.is_empty();
-    let cards = picture.rows.iter().filter(is_deck).flat_map(places::parties);
+    let is_deck = |row: &&Row| has_log && matches!(row.body, Body::Cards(_)) && row.participant.name.is_empty();
+    let cards = picture.rows.iter().filter(is_deck).flat_map(places::participants);
 
-    let wired = cards.filter(|(party, _)| party.part == CONTROLLER || party.part.starts_with("producer:"));
-    let actor = |(party, place): (&Party, Place)| Actor {
-        party: party.clone(),
+    let wired =
+        cards.filter(|(participant, _)| participant.part == CONTROLLER || participant.part.starts_with("producer:"));
+    let actor = |(participant, place): (&Participant, Place)| Actor {
+        participant: participant.clone(),
         place,
-        is_left: party.part == CONTROLLER,
+        is_left: participant.part == CONTROLLER,
         row: String::new(),
     };
     wired.map(actor).collect()
@@ -187,9 +188,9 @@ impl Plan {
         for link in &links {
             for place in [&link.from, &link.to] {
                 if !matches!(place, Place::Row(..)) && actors.iter().all(|actor| actor.place != *place) {
-                    let party = self.actor(lesson, view, place);
+                    let participant = self.actor(lesson, view, place);
                     actors.push(Actor {
-                        party,
+                        participant,
                         place: place.clone(),
                         is_left: link.kind.is_left(),
                         row: String::new(),
@@ -199,7 +200,7 @@ impl Plan {
         }
         // An actor keeps its place when its wire moves to another row.
         let is_actor = |it: &Exchange, actor: &Actor| matches!(it.role, Role::Writer(id) | Role::Reader(id) if actor.place == Place::Node(id));
-        actors.order_by_key(|actor| self.cast.exchanges.iter().position(|it| is_actor(it, actor)));
+        actors.order_by_key(|actor| self.participants.exchanges.iter().position(|it| is_actor(it, actor)));
 
         actors.extend(wired_cards(picture));
         let at_premise = wiring::links(self, picture, &self.opening.view, false);
@@ -218,8 +219,8 @@ impl Plan {
         self.sides = self.surroundings(lesson, &self.draw(lesson, ending, true), ending.evidence.view()).sides;
     }
 
-    /// Returns the party at `place`, under the lesson's name for it.
-    pub(super) fn actor(&self, lesson: &Lesson, view: &ClusterView, place: &Place) -> Party {
+    /// Returns the participant at `place`, under the lesson's name for it.
+    pub(super) fn actor(&self, lesson: &Lesson, view: &ClusterView, place: &Place) -> Participant {
         let (kind, name, process) = match place {
             Place::Node(id) => {
                 let (kind, name) = match view.known(*id) {
@@ -227,15 +228,21 @@ impl Plan {
                     Some((NodeKind::Consumer, name)) => ("consumer", name.into()),
                     Some((NodeKind::Application, name)) => ("application", name.into()),
                     Some((NodeKind::Broker | NodeKind::Combined, _)) => ("broker", id.to_string()),
-                    _ => return Party { part: "producer".into(), name: "Console producer".into(), ..Party::default() },
+                    _ => {
+                        return Participant {
+                            part: "producer".into(),
+                            name: "Console producer".into(),
+                            ..Participant::default()
+                        };
+                    }
                 };
                 (kind, name, places::state(view, *id))
             }
             Place::Above(name) => {
-                return Party {
+                return Participant {
                     part: "coordinator".into(),
                     name: capitalized(&name.replace('-', " ")),
-                    ..Party::default()
+                    ..Participant::default()
                 };
             }
             _ => (CONTROLLER, String::new(), view.running_controller().map(|node| node.process)),
@@ -256,6 +263,11 @@ impl Plan {
             Some(ProcessState::Paused) => ("Frozen", Tone::Bad),
             _ => marks::process_state(process.unwrap_or(ProcessState::Down)).unwrap_or_default(),
         };
-        Party { name: label.unwrap_or_else(|| capitalized(&part.replace(':', " "))), part, state: state.into(), tone }
+        Participant {
+            name: label.unwrap_or_else(|| capitalized(&part.replace(':', " "))),
+            part,
+            state: state.into(),
+            tone,
+        }
     }
 }

@@ -12,7 +12,7 @@ const MAX_LOGS: usize = 3;
 const MAX_READERS: usize = 4;
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Outline {
+pub(super) struct TiersOutline {
     pub writer: String,
     /// Each drawn partition, with its log end offset at the step's ending.
     pub logs: Vec<(TopicPartition, i64)>,
@@ -23,7 +23,7 @@ pub(super) struct Outline {
     pub shelves: Vec<(String, usize)>,
 }
 
-impl Outline {
+impl TiersOutline {
     /// Reads the `text` after the colon, and adds its mistakes to `problems`. `view` is the cluster at the ending.
     pub fn parse(text: &str, view: &ClusterView, problems: &mut Vec<String>) -> Self {
         let (writer, rest) = text.split_once(SEPARATOR).unwrap_or((text, ""));

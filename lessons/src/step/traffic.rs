@@ -9,7 +9,7 @@ pub(super) const PER_SECOND: &str = "per_second";
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Traffic {
-    pub stations: Vec<Station>,
+    pub endpoints: Vec<StreamEndpoint>,
     /// Each stream, with the indices of its sender and receiver.
     pub streams: Vec<(Rate, [usize; 2])>,
     /// Each limit, with the name of the actor or stream that it limits.
@@ -18,7 +18,7 @@ pub(crate) struct Traffic {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Station {
+pub(crate) struct StreamEndpoint {
     pub card: Card,
     pub stage: usize,
     /// The number of waiting records, and the most that are drawn.
@@ -46,20 +46,20 @@ impl Traffic {
     /// Puts each receiver one stage after its sender, and the actors without a stream last. Returns whether that is
     /// possible, which it is not with a loop, or with a stream that would pass an actor.
     pub(super) fn arrange(&mut self) -> bool {
-        let stations = &mut self.stations;
-        for _ in 0..stations.len() {
+        let endpoints = &mut self.endpoints;
+        for _ in 0..endpoints.len() {
             for &(_, [from, to]) in &self.streams {
-                stations[to].stage = stations[to].stage.max(stations[from].stage + 1);
-                stations[from].stage = stations[to].stage - 1;
+                endpoints[to].stage = endpoints[to].stage.max(endpoints[from].stage + 1);
+                endpoints[from].stage = endpoints[to].stage - 1;
             }
         }
 
-        let last = self.streams.iter().map(|(_, [_, to])| stations[*to].stage + 1).max().unwrap_or_default();
-        for (index, station) in stations.iter_mut().enumerate() {
+        let last = self.streams.iter().map(|(_, [_, to])| endpoints[*to].stage + 1).max().unwrap_or_default();
+        for (index, endpoint) in endpoints.iter_mut().enumerate() {
             if !self.streams.iter().any(|(_, ends)| ends.contains(&index)) {
-                station.stage = last;
+                endpoint.stage = last;
             }
         }
-        self.streams.iter().all(|(_, [from, to])| stations[*from].stage + 1 == stations[*to].stage)
+        self.streams.iter().all(|(_, [from, to])| endpoints[*from].stage + 1 == endpoints[*to].stage)
     }
 }

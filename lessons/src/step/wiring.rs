@@ -9,7 +9,7 @@ use lab_runtime::{
 
 use super::{
     Link, LinkKind, Plan,
-    cast::{Holder, Role},
+    participants::{Role, ShelfOwner},
     picture::{Body, Group, Picture, Row, Tone},
     places,
     plan::Source,
@@ -40,12 +40,12 @@ struct Wiring<'a> {
 pub(super) fn links(plan: &Plan, picture: &Picture, view: &ClusterView, is_asking: bool) -> Vec<Link> {
     let headlines = view.headline();
     let mut stores = Vec::new();
-    for (index, (row, holder)) in plan.rows.iter().zip(&plan.cast.holders).enumerate() {
+    for (index, (row, holder)) in plan.rows.iter().zip(&plan.participants.holders).enumerate() {
         let mut partitions = headlines.iter().map(|it| &it.partition);
         let state = match (&row.source, &row.columns, holder) {
             (Source::Log | Source::Replica(_), Some((name, _)), _) => partitions.find(|it| it.name == *name),
-            (.., Some(Holder::Partition(name))) => partitions.find(|it| it.name.to_string() == *name),
-            (.., Some(Holder::Table(name))) => {
+            (.., Some(ShelfOwner::Partition(name))) => partitions.find(|it| it.name.to_string() == *name),
+            (.., Some(ShelfOwner::Table(name))) => {
                 stores.push(Store { index, name, partition: None, broker: None, is_leader: true, is_in_sync: false });
                 None
             }
@@ -117,15 +117,16 @@ impl Wiring<'_> {
 
     /// Returns the users of the topic or table `name` that may be drawn.
     fn roles(&self, name: &str) -> Vec<Role> {
-        let is_yet_to_come = |id: &NodeId| self.plan.cast.clients.contains(id) && self.view.known(*id).is_none();
+        let is_yet_to_come =
+            |id: &NodeId| self.plan.participants.clients.contains(id) && self.view.known(*id).is_none();
         let exists = |role: &Role| !matches!(role, Role::Writer(id) | Role::Reader(id) if is_yet_to_come(id));
-        let exchanges = self.plan.cast.exchanges.iter().filter(|it| it.is_foreseen || !self.is_asking);
+        let exchanges = self.plan.participants.exchanges.iter().filter(|it| it.is_foreseen || !self.is_asking);
         exchanges.filter(|it| it.target == name).map(|it| it.role).filter(exists).collect()
     }
 
     fn add_areas(&mut self) {
         let runs = self.stores.chunk_by(|a, b| a.is_in_sync == b.is_in_sync && a.index + 1 == b.index);
-        for run in runs.filter(|run| run[0].is_in_sync && self.plan.cast.knows("in-sync replicas")) {
+        for run in runs.filter(|run| run[0].is_in_sync && self.plan.participants.knows("in-sync replicas")) {
             self.add(LinkKind::InSync, self.place(run[0].index), self.place(run[run.len() - 1].index), [None; 2]);
         }
 
@@ -135,7 +136,9 @@ impl Wiring<'_> {
             };
             let store = self.stores.iter().find(|store| store.index == index + 1);
             match (&above.body, &below.body) {
-                (Body::Shelf(_), Body::Messages(_)) if ["buffer", &below.party.part].contains(&&*above.party.part) => {
+                (Body::Shelf(_), Body::Messages(_))
+                    if ["buffer", &below.participant.part].contains(&&*above.participant.part) =>
+                {
                     self.add(LinkKind::Holds, below.place(Spot::Left), self.place(index), [None; 2]);
                 }
                 (Body::Messages(it), Body::Log(_)) if store.is_some_and(|log| holds(&it.other.part, log)) => {
@@ -154,7 +157,7 @@ impl Wiring<'_> {
         let controller = places::controller(self.picture);
         let active = self.view.active_controller().map(|node| node.id);
         let has_cut = self.stores.iter().any(|it| self.is_cut([active, it.broker]));
-        if controller != Place::Quorum || has_cut || self.plan.cast.has_election && !self.is_asking {
+        if controller != Place::Quorum || has_cut || self.plan.participants.has_election && !self.is_asking {
             self.add(LinkKind::Control, controller, self.place(log.index), [active, log.broker]);
         }
 
@@ -185,13 +188,13 @@ impl Wiring<'_> {
         let lanes: Vec<usize> = (0..self.plan.rows.len()).filter(|index| is_lane(*index)).collect();
 
         for (index, row) in self.picture.rows.iter().enumerate() {
-            let is_shelf = matches!(row.body, Body::Shelf(_)) && row.party.part.starts_with("consumer:");
+            let is_shelf = matches!(row.body, Body::Shelf(_)) && row.participant.part.starts_with("consumer:");
             let is_reader = lanes.contains(&index) || is_shelf && lanes.is_empty();
-            if !is_reader || matches!(row.party.tone, Tone::Absent | Tone::Down) {
+            if !is_reader || matches!(row.participant.tone, Tone::Absent | Tone::Down) {
                 continue;
             }
 
-            let reader = places::process(self.view, &row.party.part);
+            let reader = places::process(self.view, &row.participant.part);
             let consumer = self.view.consumers().find(|it| reader == Some(it.id));
             let position = consumer.and_then(|it| it.positions.iter().find(|it| it.name == *partition));
             let is_assigned = consumer.is_none() || position.is_some();
@@ -241,7 +244,7 @@ impl Wiring<'_> {
 
     fn add_writer(&mut self, store: &Store<'_>, writer: NodeId) {
         let from = places::outlet(self.plan, self.picture, self.view, writer, store.broker, store.name);
-        let mut cards: Vec<_> = self.picture.rows.iter().flat_map(places::parties).collect();
+        let mut cards: Vec<_> = self.picture.rows.iter().flat_map(places::participants).collect();
         cards.retain(|(it, _)| store.partition.is_some() && (it.part == "partitioner" || it.part.starts_with("key:")));
 
         if cards.is_empty() {
@@ -270,7 +273,7 @@ impl Wiring<'_> {
             return None;
         }
 
-        let shelf = self.plan.cast.shelf_of(reader, consumer.group_id.as_ref()).map(|row| self.place(row));
+        let shelf = self.plan.participants.shelf_of(reader, consumer.group_id.as_ref()).map(|row| self.place(row));
         let has_output = self.stores.iter().any(|it| self.roles(it.name).contains(&Role::Writer(reader)));
         shelf.or(has_output.then_some(process))
     }
@@ -287,7 +290,7 @@ impl Wiring<'_> {
         }
 
         let Some(coordinator) = places::coordinator(self.plan, self.picture, group) else { return };
-        for (member, place) in places::parties(row) {
+        for (member, place) in places::participants(row) {
             if let Some(id) = places::process(self.view, &member.part).filter(|_| member.tone != Tone::Absent) {
                 self.add(LinkKind::Membership, place, coordinator.clone(), [Some(id), None]);
             }
@@ -306,7 +309,7 @@ impl Wiring<'_> {
                 if a < b {
                     self.add(LinkKind::Control, self.place(a), self.place(b), [Some(*from), Some(*to)]);
                 }
-                if self.picture.rows[a].party.tone == Tone::Leader {
+                if self.picture.rows[a].participant.tone == Tone::Leader {
                     self.add(LinkKind::Replicate, self.place(a), self.place(b), [Some(*from), Some(*to)]);
                 }
             }

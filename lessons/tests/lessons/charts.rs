@@ -6,7 +6,7 @@ use lab_lessons::{
     FOLDERS, Lesson, LessonFiles, lesson, step,
     step::{
         StepRun,
-        picture::{Band, Body, Shade, Tone, Traffic},
+        picture::{Band, Body, StateColour, Tone, Traffic},
         scheduler::StepScheduler,
     },
 };
@@ -42,7 +42,7 @@ fn traffic(lesson: &Lesson, run: &StepRun) -> [Traffic; 2] {
 
 #[test]
 fn a_state_has_one_colour_in_the_whole_course_and_differs_from_the_next() {
-    let mut shades: BTreeMap<String, Shade> = BTreeMap::new();
+    let mut shades: BTreeMap<String, StateColour> = BTreeMap::new();
     let mut faults = Vec::new();
     for files in FOLDERS.iter().filter(|files| files.lesson.contains("\"bands\"")) {
         let lesson = Lesson::read(files).expect("a lesson");
@@ -66,7 +66,7 @@ fn a_state_has_one_colour_in_the_whole_course_and_differs_from_the_next() {
         }
     }
 
-    assert_eq!([shades["Succeed"], shades["Stalled"]], [Shade::Healthy, Shade::Fault]);
+    assert_eq!([shades["Succeed"], shades["Stalled"]], [StateColour::Healthy, StateColour::Fault]);
     assert!(faults.is_empty(), "rename the state, or list it in core/picture/src/rows/series.rs: {faults:#?}");
 }
 
@@ -98,12 +98,12 @@ fn a_copy_fills_the_leaders_link_and_the_new_replica() {
     let [before, after] = traffic(&lesson, &runs(&lesson, 1)[1]);
     let percent_used = |traffic: &Traffic| {
         let sent: i64 = traffic.streams.iter().filter(|it| it.from == 1).map(|it| it.rate.value).sum();
-        100 * sent / traffic.stations[1].limit.as_ref().expect("a limit").value
+        100 * sent / traffic.endpoints[1].limit.as_ref().expect("a limit").value
     };
 
-    assert_eq!(Vec::from_iter(after.stations.iter().map(|it| it.stage)), [0, 1, 2, 2]);
+    assert_eq!(Vec::from_iter(after.endpoints.iter().map(|it| it.stage)), [0, 1, 2, 2]);
     assert!(percent_used(&before) < 10 && percent_used(&after) > 80, "{after:#?}");
-    assert!(before.stations[3].card.gauge == Some(0) && after.stations[3].card.gauge > Some(20));
+    assert!(before.endpoints[3].card.gauge == Some(0) && after.endpoints[3].card.gauge > Some(20));
 }
 
 #[test]
@@ -119,7 +119,9 @@ fn nothing_names_the_failed_broker_before_the_learner_has() {
     let lesson = lesson("monitoring").expect("a lesson");
     let runs = runs(&lesson, 1);
     let [premise, _] = traffic(&lesson, &runs[1]);
-    assert!(premise.streams.is_empty() && premise.stations[..3].iter().all(|it| it.card.party.tone == Tone::Absent));
+    assert!(
+        premise.streams.is_empty() && premise.endpoints[..3].iter().all(|it| it.card.participant.tone == Tone::Absent)
+    );
 
     let run = &runs[0];
     let scheduler = StepScheduler::new(&lesson, run);

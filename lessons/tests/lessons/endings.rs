@@ -78,7 +78,7 @@ fn show_me_starts_without_the_faults_of_the_steps() {
     step::runs_up_to(&lesson, step, &mut runs).expect("the steps run");
     let down =
         |run: &StepRun| run.ending.world.view().nodes.iter().filter(|it| it.process == ProcessState::Down).count();
-    assert_eq!(down(runs.last().expect("a take")), 1, "the steps leave a broker stopped");
+    assert_eq!(down(runs.last().expect("a run")), 1, "the steps leave a broker stopped");
 
     let before = StepRun::before_question(&lesson, step, &runs).expect("a question with lines");
     let shown = before.then_question(&lesson, step, lesson.seed).expect("it plays");

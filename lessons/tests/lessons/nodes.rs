@@ -16,7 +16,7 @@ fn drawn(name: &str, step: &str) -> [Nodes; 2] {
     let mut runs = Vec::new();
     step::runs_up_to(&lesson, index, &mut runs).expect("the steps run");
 
-    let run = runs.last().expect("a take");
+    let run = runs.last().expect("a run");
     [(&run.premise, false), (&run.ending, true)].map(|(moment, has_started)| {
         match run.plan.draw(&lesson, &moment.progress, has_started).rows.remove(0).body {
             Body::Nodes(nodes) => nodes,
@@ -96,7 +96,7 @@ fn only_a_new_producer_needs_its_bootstrap_server() {
     assert_eq!(connections(&asking), ["P1-1 Other Silent", "P1-3 Write Working", "P2-1 Other Silent"]);
     assert_eq!(connections(&after), ["P1-1 Other Silent", "P1-3 Write Working", "P2-1 Other Unreachable"]);
     assert_eq!(knowledge(&after), (vec![], vec![Tone::Bad]));
-    assert_eq!(after.nodes[0].card.party.state, "Down");
+    assert_eq!(after.nodes[0].card.participant.state, "Down");
 }
 
 #[test]

@@ -145,8 +145,8 @@ async fn the_page_can_be_installed() {
 async fn progress_goes_out_and_in_as_a_file() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open_with(&server.url("/#scenario=sandbox"), 1440, 900, json!({})).await;
-    let memory = json!({ "lessons": { "keys": { "step": 3, "passed": true } } }).to_string();
-    page.eval(&format!("localStorage['kafka-lab.learner'] = {}", json!(memory))).await;
+    let saved = json!({ "lessons": { "keys": { "step": 3, "passed": true } } }).to_string();
+    page.eval(&format!("localStorage['kafka-lab.learner'] = {}", json!(saved))).await;
     page.reload().await;
     let settings = async || {
         page.press_in_menu("More actions", "Settings").await;

@@ -20,7 +20,7 @@ pub(crate) enum Stop {
 
 /// The way on from a finished lesson or challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Onward {
+pub(crate) struct NextLink {
     /// A text that fits a narrow button.
     pub button: &'static str,
     /// A text with the destination's title.
@@ -59,10 +59,10 @@ impl Stop {
         matches!(self.status(saved), Status::NotStarted | Status::InProgress)
     }
 
-    fn link(self) -> Onward {
+    fn link(self) -> NextLink {
         let (button, label) =
             if self.is_lesson() { ("Next lesson", "Next") } else { ("Next challenge", "Next challenge") };
-        Onward { button, label: format!("{label}: {}", self.title()), address: self.address() }
+        NextLink { button, label: format!("{label}: {}", self.title()), address: self.address() }
     }
 }
 
@@ -99,7 +99,7 @@ pub(crate) fn unfinished_outside(saved: &SavedProgress, path: &LearningPath) -> 
 }
 
 /// Returns what follows the lesson `name`.
-pub(crate) fn after_lesson(saved: &SavedProgress, name: &str) -> Onward {
+pub(crate) fn after_lesson(saved: &SavedProgress, name: &str) -> NextLink {
     let is_it = |stop: Stop| matches!(stop, Stop::Lesson(lesson) if lesson.name == name);
     let path = saved.learning_path();
     let link = match path {
@@ -112,7 +112,7 @@ pub(crate) fn after_lesson(saved: &SavedProgress, name: &str) -> Onward {
             .or_else(|| after(saved, None, is_it))
             .map(Stop::link),
     };
-    link.unwrap_or_else(|| Onward {
+    link.unwrap_or_else(|| NextLink {
         button: "Interview practice",
         label: "Practise for an interview".into(),
         address: "#interview".into(),
@@ -120,7 +120,7 @@ pub(crate) fn after_lesson(saved: &SavedProgress, name: &str) -> Onward {
 }
 
 /// Returns what follows the challenge `name`, if it is on the learner's path.
-pub(crate) fn after_challenge(saved: &SavedProgress, name: &str) -> Option<Onward> {
+pub(crate) fn after_challenge(saved: &SavedProgress, name: &str) -> Option<NextLink> {
     let path = saved.learning_path().filter(|path| path.challenges().any(|it| it.name == name))?;
     let is_it = |stop: Stop| matches!(stop, Stop::Challenge(it) if it.name == name);
     Some(after(saved, Some(path), is_it).map_or(finish(path), Stop::link))
@@ -147,8 +147,8 @@ fn after(saved: &SavedProgress, path: Option<&LearningPath>, is_it: impl Fn(Stop
     candidates.find(|stop| !is_it(*stop) && stop.is_open(saved))
 }
 
-fn finish(path: &LearningPath) -> Onward {
-    Onward {
+fn finish(path: &LearningPath) -> NextLink {
+    NextLink {
         button: "Finish the path",
         label: format!("Finish: {}", path.title),
         address: format!("#course={}", path.name),
@@ -181,7 +181,7 @@ mod tests {
             assert_eq!(stops.len(), path.lessons.len() + path.challenges().count());
             for (index, stop) in stops.iter().enumerate() {
                 assert_eq!(continues(&saved), stop.address());
-                let Onward { address, .. } = match stop {
+                let NextLink { address, .. } = match stop {
                     Stop::Lesson(lesson) => {
                         pass(&mut saved, lesson.name);
                         after_lesson(&saved, lesson.name)

@@ -21,7 +21,7 @@ pub(super) fn is_pending(view: &ClusterView, diagnosis: &Diagnosis) -> bool {
     unfinished.and_then(|it| it.steps.last()).is_some_and(|step| view.at.ms_since(step.at) < PATIENCE_MS)
 }
 
-/// Returns the move that skips just past a failed client's time-out, if the film does not hurry it.
+/// Returns the move that skips just past a failed client's time-out, if the scheduler does not hurry it.
 pub(super) fn long(view: &ClusterView) -> Option<Move> {
     let clients = view.clients.iter().map(|it| it.who());
     let failed = clients.filter(|it| matches!(it.process, ProcessState::Down | ProcessState::Paused));

@@ -10,8 +10,8 @@ use lab_runtime::{
 };
 
 use super::{
-    MAX_PLOTS, Narratives,
-    plot::{Origin, Plot},
+    MAX_NARRATIVES, Narratives,
+    facts::{NarrativeFacts, Origin},
     push_bounded,
 };
 use crate::cause::{admin_command, faults, latest};
@@ -40,54 +40,61 @@ impl Narratives {
             | Action::DamageFiles { .. }
             | Action::RemoveLog { .. }
             | Action::ChangePath { .. } => self.begin(at).note = Some(action.clone()),
-            _ => push_bounded(&mut self.notes, (at, action.clone()), MAX_PLOTS),
+            _ => push_bounded(&mut self.notes, (at, action.clone()), MAX_NARRATIVES),
         }
     }
 
     /// Returns when a consumer's processing time was last changed before `now`, which no event reports.
     pub(crate) fn last_change_of_speed(&self, now: Time) -> Option<Time> {
-        let changes_speed = |plot: &&Plot| {
-            matches!(plot.note, Some(Action::TellConsumer { command: ConsumerCommand::Processing { .. }, .. }))
+        let changes_speed = |narrative: &&NarrativeFacts| {
+            matches!(narrative.note, Some(Action::TellConsumer { command: ConsumerCommand::Processing { .. }, .. }))
         };
-        self.plots.iter().filter(changes_speed).map(|plot| plot.began).rfind(|began| *began <= now)
+        self.narratives.iter().filter(changes_speed).map(|narrative| narrative.began).rfind(|began| *began <= now)
     }
 
     pub(super) fn observe_action(&mut self, event: &Event) -> Origin {
         let is_simulated = self.ledger.is_simulated;
-        let index = self.plots.iter().rposition(|plot| continues(plot, event, is_simulated)).unwrap_or_else(|| {
-            self.begin_with(event);
-            self.plots.len() - 1
-        });
+        let index =
+            self.narratives.iter().rposition(|narrative| continues(narrative, event, is_simulated)).unwrap_or_else(
+                || {
+                    self.begin_with(event);
+                    self.narratives.len() - 1
+                },
+            );
 
         let is_repair = self.repair(event);
-        let plot = &mut self.plots[index];
-        plot.is_repair |= is_repair;
+        let narrative = &mut self.narratives[index];
+        narrative.is_repair |= is_repair;
 
         let nodes = match event.kind {
             EventKind::LinkCut { a, b, .. } => vec![a, b],
             _ => vec![event.node],
         };
         for node in nodes {
-            if faults::is_fault(&event.kind) && plot.led.iter().chain(&plot.followed).all(|(_, it)| *it != node) {
+            if faults::is_fault(&event.kind)
+                && narrative.led.iter().chain(&narrative.followed).all(|(_, it)| *it != node)
+            {
                 let followed = self.ledger.partitions.iter().filter(|(_, it)| it.is_in_sync_follower(node));
-                plot.followed.extend(followed.map(|(partition, _)| (partition.clone(), node)));
-                plot.led.extend(self.ledger.led_by(node).map(|partition| (partition.clone(), node)));
+                narrative.followed.extend(followed.map(|(partition, _)| (partition.clone(), node)));
+                narrative.led.extend(self.ledger.led_by(node).map(|partition| (partition.clone(), node)));
             }
         }
 
         if faults::is_fault(&event.kind) {
-            plot.unrepaired.push(event.clone());
+            narrative.unrepaired.push(event.clone());
         }
-        plot.actions.push(event.clone());
-        Origin { plot: plot.number, acted: Some(event.at) }
+        narrative.actions.push(event.clone());
+        Origin { narrative: narrative.number, acted: Some(event.at) }
     }
 
     /// Marks the faults that `action` ends, and returns whether there are any.
     fn repair(&mut self, action: &Event) -> bool {
         let mut is_repair = faults::is_disk_repair(&action.kind);
-        for plot in self.plots.iter_mut().filter(|it| it.unrepaired.iter().any(|fault| faults::ends(action, fault))) {
-            plot.unrepaired.retain(|fault| !faults::ends(action, fault));
-            plot.repaired = plot.unrepaired.is_empty().then_some(action.at);
+        for narrative in
+            self.narratives.iter_mut().filter(|it| it.unrepaired.iter().any(|fault| faults::ends(action, fault)))
+        {
+            narrative.unrepaired.retain(|fault| !faults::ends(action, fault));
+            narrative.repaired = narrative.unrepaired.is_empty().then_some(action.at);
             is_repair = true;
         }
         is_repair
@@ -109,13 +116,13 @@ impl Narratives {
         let group =
             grown.as_ref().and_then(|topic| self.groups.iter().find(|it| it.reads(topic))).map(|it| it.id.clone());
 
-        let plot = self.begin(event.at);
-        plot.grown = grown;
-        plot.group = group;
-        plot.is_by_user = note.is_some() || is_requested;
-        plot.note = note;
-        plot.active_controller = active_controller;
-        plot.reconnected = reconnected;
+        let narrative = self.begin(event.at);
+        narrative.grown = grown;
+        narrative.group = group;
+        narrative.is_by_user = note.is_some() || is_requested;
+        narrative.note = note;
+        narrative.active_controller = active_controller;
+        narrative.reconnected = reconnected;
     }
 
     fn active_controller(&self) -> Option<NodeId> {
@@ -129,14 +136,14 @@ impl Narratives {
     }
 }
 
-fn continues(plot: &Plot, action: &Event, is_simulated: bool) -> bool {
-    let Some(first) = plot.actions.first() else { return false };
+fn continues(narrative: &NarrativeFacts, action: &Event, is_simulated: bool) -> bool {
+    let Some(first) = narrative.actions.first() else { return false };
     let elapsed_ms = action.at.ms_since(first.at);
 
     let is_alike = !is_simulated && discriminant(&first.kind) == discriminant(&action.kind);
     let applies_setting = matches!(first.kind, EventKind::Pipeline(PipelineEvent::Configured { .. }))
         && first.node == action.node
         && matches!(action.kind, EventKind::StopAsked | EventKind::Killed | EventKind::Started)
-        && plot.actions.iter().all(|it| it.kind != EventKind::Started);
+        && narrative.actions.iter().all(|it| it.kind != EventKind::Started);
     first.at == action.at || (is_alike && elapsed_ms <= TOGETHER_MS) || (applies_setting && elapsed_ms <= RESTART_MS)
 }

@@ -11,7 +11,7 @@ use lab_runtime::{
 
 use super::{
     Harm, HarmKind,
-    plot::{Fact, Plot},
+    facts::{Fact, NarrativeFacts},
 };
 use crate::cluster::{
     brokers, has_majority, headlines, is_cut, is_internal, is_running, runs, serves, silent_follower,
@@ -60,7 +60,7 @@ pub(super) fn all(view: &ClusterView) -> Vec<Blockage> {
 }
 
 /// Returns the harm of `blockages`, which names the first of them.
-pub(super) fn harm(blockages: &[&Blockage], plots: &[Plot], view: &ClusterView) -> Option<Harm> {
+pub(super) fn harm(blockages: &[&Blockage], narratives: &[NarrativeFacts], view: &ClusterView) -> Option<Harm> {
     let first = blockages.first()?;
     let mut records = 0;
     for producer in view.writers().filter(|it| is_running(it.process)) {
@@ -69,7 +69,7 @@ pub(super) fn harm(blockages: &[&Blockage], plots: &[Plot], view: &ClusterView) 
         records += waiting.map(|it| u64::from(it.count)).sum::<u64>();
     }
 
-    let at = first.cause(plots, view).map_or(view.at, |(at, _)| at);
+    let at = first.cause(narratives, view).map_or(view.at, |(at, _)| at);
     Some(Harm {
         kind: HarmKind::Blocked,
         records,
@@ -92,8 +92,8 @@ impl Blockage {
         if let Reason::CutOff { producer, .. } = self.reason { Some(producer) } else { None }
     }
 
-    /// Returns the time and the plot number of the latest change that left the writes blocked.
-    pub fn cause(&self, plots: &[Plot], view: &ClusterView) -> Option<(Time, u64)> {
+    /// Returns the time and the narrative number of the latest change that left the writes blocked.
+    pub fn cause(&self, narratives: &[NarrativeFacts], view: &ClusterView) -> Option<(Time, u64)> {
         let is_action = |it: &&Event| match (self.reason, &it.kind) {
             (Reason::CutOff { producer, leader }, EventKind::LinkCut { a, b, .. }) => {
                 [(*a, *b), (*b, *a)].contains(&(producer, leader))
@@ -110,12 +110,15 @@ impl Blockage {
             _ => false,
         };
 
-        let latest = |plot: &Plot| {
-            let changes =
-                plot.actions.iter().filter(is_action).chain(plot.facts.iter().filter(is_effect).map(|it| &it.event));
-            Some((changes.map(|it| it.at).rfind(|at| *at <= view.at)?, plot.number))
+        let latest = |narrative: &NarrativeFacts| {
+            let changes = narrative
+                .actions
+                .iter()
+                .filter(is_action)
+                .chain(narrative.facts.iter().filter(is_effect).map(|it| &it.event));
+            Some((changes.map(|it| it.at).rfind(|at| *at <= view.at)?, narrative.number))
         };
-        plots.iter().filter_map(latest).max()
+        narratives.iter().filter_map(latest).max()
     }
 
     pub fn text(&self, view: &ClusterView) -> String {

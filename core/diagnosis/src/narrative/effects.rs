@@ -11,7 +11,7 @@ use lab_runtime::{
 use super::{
     Narratives,
     application::Symptom,
-    plot::{Detail, Effect, Fact, Origin, Plot},
+    facts::{Detail, Effect, Fact, NarrativeFacts, Origin},
     push_bounded,
     rebalance::Group,
 };
@@ -63,7 +63,7 @@ impl Narratives {
 
         let changes = matches!(event.kind, EventKind::MemberJoined { .. } | EventKind::MemberLeft { .. });
         if let Some(origin) = origin.filter(|_| changes || starts_rebalance(&event.kind))
-            && group.waiting.iter().all(|it| it.plot != origin.plot)
+            && group.waiting.iter().all(|it| it.narrative != origin.narrative)
         {
             push_bounded(&mut group.waiting, origin, MAX_WAITING);
         }
@@ -84,7 +84,7 @@ impl Narratives {
             }
         } else if let Some(origin) = origin
             && matches!(event.kind, EventKind::PartitionsRevoked { .. })
-            && group.waiting.iter().any(|it| it.plot == origin.plot)
+            && group.waiting.iter().any(|it| it.narrative == origin.narrative)
         {
             self.add(origin, Effect::Revoked, event, Detail::None);
         }
@@ -173,22 +173,22 @@ impl Narratives {
 
     /// Notes at the end of a rebalance if the members that were stopped left nothing to be read again.
     fn check_handover(&mut self, origin: Origin, event: &Event) {
-        if let Some(plot) = self.plots.iter_mut().rfind(|it| it.number == origin.plot)
-            && plot.nodes().iter().any(|it| plot.silences(*it))
-            && plot.nodes().iter().all(|it| self.application.reads.has_committed_all(*it))
+        if let Some(narrative) = self.narratives.iter_mut().rfind(|it| it.number == origin.narrative)
+            && narrative.nodes().iter().any(|it| narrative.silences(*it))
+            && narrative.nodes().iter().all(|it| self.application.reads.has_committed_all(*it))
         {
-            plot.add_symptom(event.at, Symptom::HandedOver);
+            narrative.add_symptom(event.at, Symptom::HandedOver);
         }
     }
 
     fn add(&mut self, origin: Origin, effect: Effect, event: &Event, detail: Detail) {
-        let Some(plot) = self.plot(origin) else { return };
+        let Some(narrative) = self.narrative(origin) else { return };
         let repeats = effect.recurs()
-            && plot.facts.iter().rev().any(|it| {
+            && narrative.facts.iter().rev().any(|it| {
                 (it.effect, it.event.node) == (effect, event.node) && event.at.ms_since(it.event.at) < REPEAT_MS
             });
-        if !repeats && plot.facts.len() < MAX_FACTS {
-            plot.facts.push(Fact { effect, event: event.clone(), acted: origin.acted, detail });
+        if !repeats && narrative.facts.len() < MAX_FACTS {
+            narrative.facts.push(Fact { effect, event: event.clone(), acted: origin.acted, detail });
         }
     }
 
@@ -211,11 +211,11 @@ impl Narratives {
         let old = self.origin_of(joined).filter(|it| it.acted.is_none())?;
         let new = self.origin_of(started)?;
 
-        for fact in std::mem::take(&mut self.plot(old)?.facts) {
+        for fact in std::mem::take(&mut self.narrative(old)?.facts) {
             self.add(new, fact.effect, &fact.event, fact.detail);
         }
         let waiting = self.groups.iter_mut().flat_map(|it| &mut it.waiting);
-        for origin in self.origins.iter_mut().flatten().chain(waiting).filter(|it| it.plot == old.plot) {
+        for origin in self.origins.iter_mut().flatten().chain(waiting).filter(|it| it.narrative == old.narrative) {
             *origin = new;
         }
         Some(())
@@ -223,12 +223,12 @@ impl Narratives {
 
     /// Returns the narrative of the action without an event that explains `event`.
     fn noted_origin(&self, event: &Event) -> Option<Origin> {
-        let explains = |plot: &&Plot| match (&plot.note, &event.kind) {
+        let explains = |narrative: &&NarrativeFacts| match (&narrative.note, &event.kind) {
             (Some(Action::CreateTopic { topic, .. }), EventKind::TopicCreated { topic: created, .. }) => {
                 topic == created
             }
             (Some(Action::CreateTopic { topic, .. }), EventKind::ConfigChanged { topic: Some(changed), .. }) => {
-                topic == changed && plot.facts.first().is_some_and(|created| created.event.at == event.at)
+                topic == changed && narrative.facts.first().is_some_and(|created| created.event.at == event.at)
             }
             (Some(Action::FailSync { node, .. }), EventKind::Stopped | EventKind::Directory(_)) => *node == event.node,
             // A consumer that exceeds `max.poll.interval.ms` leaves its group (KIP-62).
@@ -238,19 +238,19 @@ impl Narratives {
             ) => client_of(&self.events, member).is_some_and(|(node, _)| node == *consumer),
             _ => false,
         };
-        let plot = self.plots.iter().filter(|plot| plot.began <= event.at).rfind(explains)?;
-        Some(Origin { plot: plot.number, acted: Some(plot.began) })
+        let narrative = self.narratives.iter().filter(|narrative| narrative.began <= event.at).rfind(explains)?;
+        Some(Origin { narrative: narrative.number, acted: Some(narrative.began) })
     }
 
     fn unexplained(&mut self, event: &Event) -> Origin {
-        let is_alike = |plot: &&Plot| {
-            plot.actions.is_empty()
-                && plot.note.is_none()
-                && event.at.ms_since(plot.began) <= TOGETHER_MS
-                && plot.facts.first().is_some_and(|it| group_of(&it.event.kind) == group_of(&event.kind))
+        let is_alike = |narrative: &&NarrativeFacts| {
+            narrative.actions.is_empty()
+                && narrative.note.is_none()
+                && event.at.ms_since(narrative.began) <= TOGETHER_MS
+                && narrative.facts.first().is_some_and(|it| group_of(&it.event.kind) == group_of(&event.kind))
         };
-        let known = self.plots.iter().rfind(is_alike).map(|plot| plot.number);
-        Origin { plot: known.unwrap_or_else(|| self.begin(event.at).number), acted: None }
+        let known = self.narratives.iter().rfind(is_alike).map(|narrative| narrative.number);
+        Origin { narrative: known.unwrap_or_else(|| self.begin(event.at).number), acted: None }
     }
 
     /// Returns the candidates of the previous quorum epoch, if `event` is a candidacy after none of them won.

@@ -98,15 +98,15 @@ impl Harm {
     }
 }
 
-/// The occurrences of skipped, repeated and aborted records, oldest first, each with the number of its plot.
+/// The occurrences of skipped, repeated and aborted records, oldest first, each with the number of its narrative.
 #[derive(Default)]
 pub(super) struct HarmLog(Vec<(u64, Harm)>);
 
 impl HarmLog {
     /// Once the log is full, an old occurrence joins a later one, so that the run's totals remain exact.
-    pub fn add(&mut self, plot: u64, harm: Harm) {
+    pub fn add(&mut self, narrative: u64, harm: Harm) {
         if harm.records > 0 {
-            self.0.push((plot, harm));
+            self.0.push((narrative, harm));
         }
         if self.0.len() <= MAX_OCCURRENCES {
             return;
@@ -120,15 +120,18 @@ impl HarmLog {
         }
     }
 
-    pub fn first(&self, plot: u64, kind: HarmKind) -> Option<Time> {
-        self.0.iter().find(|(number, it)| *number == plot && it.kind == kind).map(|(_, it)| it.at)
+    pub fn first(&self, narrative: u64, kind: HarmKind) -> Option<Time> {
+        self.0.iter().find(|(number, it)| *number == narrative && it.kind == kind).map(|(_, it)| it.at)
     }
 
-    /// Returns one total for each kind, of one plot or of all, with the latest last.
-    pub fn totals(&self, plot: Option<u64>, period: RangeInclusive<Time>) -> Vec<Harm> {
+    /// Returns one total for each kind, of one narrative or of all, with the latest last.
+    pub fn totals(&self, narrative: Option<u64>, period: RangeInclusive<Time>) -> Vec<Harm> {
         let mut totals: Vec<Harm> = Vec::new();
-        for (_, harm) in
-            self.0.iter().rev().filter(|(number, it)| plot.is_none_or(|it| it == *number) && period.contains(&it.at))
+        for (_, harm) in self
+            .0
+            .iter()
+            .rev()
+            .filter(|(number, it)| narrative.is_none_or(|it| it == *number) && period.contains(&it.at))
         {
             match totals.iter_mut().find(|it| it.kind == harm.kind) {
                 Some(total) => total.include(harm),

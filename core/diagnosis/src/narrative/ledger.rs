@@ -9,7 +9,7 @@ use lab_runtime::trace::{Event, EventKind};
 
 use super::{
     Harm, HarmKind,
-    lineage::{Batch, Epoch, Lineage, Run},
+    lineage::{Batch, Epoch, LogLineage, Run},
 };
 
 const MAX_LOSSES: usize = 4096;
@@ -17,11 +17,11 @@ const MAX_LOSSES: usize = 4096;
 const UNREPLICATED_MS: u64 = 60_000;
 
 #[derive(Default)]
-pub(super) struct Ledger {
+pub(super) struct LossLedger {
     /// Whether causes cross nodes. In a simulation, a record counts as acknowledged when the producer receives the
     /// response. On a real cluster, it counts when the broker sends it.
     pub is_simulated: bool,
-    pub partitions: SortedMap<TopicPartition, Lineage>,
+    pub partitions: SortedMap<TopicPartition, LogLineage>,
     pub losses: Vec<Loss>,
     /// The producers that used `acks=0`, each with the times of its first and last such write.
     unconfirmed: Vec<(NodeId, Time, Time)>,
@@ -39,7 +39,7 @@ pub(super) struct Loss {
     pub records: i64,
 }
 
-impl Ledger {
+impl LossLedger {
     pub fn observe(&mut self, event: &Event) {
         self.is_simulated |= event.cause.is_some_and(|cause| cause.node() != event.id.node());
         match &event.kind {
@@ -113,7 +113,8 @@ impl Ledger {
     }
 
     pub fn led_by(&self, broker: NodeId) -> impl Iterator<Item = &TopicPartition> {
-        let leads = move |lineage: &Lineage| lineage.epochs.last().is_some_and(|it| it.leader == broker && !it.is_over);
+        let leads =
+            move |lineage: &LogLineage| lineage.epochs.last().is_some_and(|it| it.leader == broker && !it.is_over);
         self.partitions.iter().filter(move |(_, lineage)| leads(lineage)).map(|(partition, _)| partition)
     }
 

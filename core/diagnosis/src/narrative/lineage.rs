@@ -8,14 +8,14 @@ use std::collections::VecDeque;
 use lab_common::{id::NodeId, sorted::SortedSet, time::Time};
 use lab_history::{Checker, Log, Operation, PartitionId, Position, RecordId, Records};
 
-use super::loss::{Circumstances, Erasure, LossCause};
+use super::loss::{ErasedRecords, LossCause, LossContext};
 
 const MAX_EPOCHS: usize = 64;
 const MAX_RUNS: usize = 2048;
 const MAX_BATCHES: usize = 256;
 
 #[derive(Default)]
-pub(super) struct Lineage {
+pub(super) struct LogLineage {
     /// In ascending order, so the last is the current one.
     pub epochs: Vec<Epoch>,
     /// For each broker, the epoch of the leader whose log its own is a prefix of.
@@ -29,7 +29,7 @@ pub(super) struct Lineage {
     pub runs: VecDeque<Run>,
     /// The offset below which acknowledgements may have gone unobserved, or have been evicted.
     observed_from: i64,
-    pub circumstances: Circumstances,
+    pub circumstances: LossContext,
 }
 
 pub(super) struct Epoch {
@@ -40,7 +40,7 @@ pub(super) struct Epoch {
     pub is_over: bool,
     /// Whether every acknowledged record that the leader could lack was observed.
     pub is_certain: bool,
-    pub erasure: Option<Erasure>,
+    pub erased_records: Option<ErasedRecords>,
     /// The leader's epoch cache, as (epoch, start offset).
     cache: Vec<(i32, i64)>,
     end_offset: i64,
@@ -75,7 +75,7 @@ pub(super) struct Truncation {
     pub causes: SortedSet<LossCause>,
 }
 
-impl Lineage {
+impl LogLineage {
     pub fn epoch(&self, number: i32) -> Option<&Epoch> {
         self.epochs.iter().rfind(|it| it.number == number)
     }
@@ -100,9 +100,17 @@ impl Lineage {
         if self.epochs.len() == MAX_EPOCHS {
             self.epochs.remove(0);
         }
-        let erasure = self.circumstances.begin_epoch(leader, start_offset, self.runs.back().map_or(0, Run::end));
-        let epoch =
-            Epoch { number, leader, began, is_over: false, is_certain, erasure, cache, end_offset: start_offset };
+        let erased_records = self.circumstances.begin_epoch(leader, start_offset, self.runs.back().map_or(0, Run::end));
+        let epoch = Epoch {
+            number,
+            leader,
+            began,
+            is_over: false,
+            is_certain,
+            erased_records,
+            cache,
+            end_offset: start_offset,
+        };
         self.epochs.insert(self.epochs.partition_point(|it| it.number < number), epoch);
         self.follow(leader, number);
     }

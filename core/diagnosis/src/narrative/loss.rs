@@ -3,7 +3,7 @@
 use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_runtime::trace::{Elected, ElectionBasis, ElectionTrigger, Event, EventKind};
 
-use super::{lineage::Lineage, push_bounded};
+use super::{lineage::LogLineage, push_bounded};
 
 const MAX_ELECTIONS: usize = 128;
 
@@ -54,7 +54,7 @@ impl LossCause {
 
 /// The facts about one partition that explain a loss.
 #[derive(Default)]
-pub(super) struct Circumstances {
+pub(super) struct LossContext {
     logs: SortedMap<NodeId, StoredLog>,
     /// Each election, with its leader epoch.
     elections: Vec<(i32, Elected)>,
@@ -69,13 +69,13 @@ struct StoredLog {
 
 /// The records that a new leader had stored, and no longer has.
 #[derive(Clone, Copy)]
-pub(super) struct Erasure {
+pub(super) struct ErasedRecords {
     cause: LossCause,
     /// Whether it had stored every acknowledged record.
     is_total: bool,
 }
 
-impl Circumstances {
+impl LossContext {
     /// Takes the partition's events, and the faults of every broker's power and disk.
     pub fn observe(&mut self, event: &Event) {
         match (&event.kind, self.logs.get_mut(&event.node)) {
@@ -94,25 +94,28 @@ impl Circumstances {
 
     /// Notes that `leader` leads from `start_offset`, and returns what it has lost of its own log. The acknowledged
     /// records end at `acknowledged_to`.
-    pub fn begin_epoch(&mut self, leader: NodeId, start_offset: i64, acknowledged_to: i64) -> Option<Erasure> {
+    pub fn begin_epoch(&mut self, leader: NodeId, start_offset: i64, acknowledged_to: i64) -> Option<ErasedRecords> {
         let stored = self.logs.insert(leader, StoredLog { end_offset: start_offset, has_lost_power: false })?;
         let cause = if stored.has_lost_power { LossCause::Unflushed } else { LossCause::DamagedLog };
-        (stored.end_offset > start_offset).then_some(Erasure { cause, is_total: stored.end_offset >= acknowledged_to })
+        (stored.end_offset > start_offset)
+            .then_some(ErasedRecords { cause, is_total: stored.end_offset >= acknowledged_to })
     }
 }
 
-impl Lineage {
+impl LogLineage {
     /// Returns why the leader of `epoch` lacks acknowledged records, or `None` if its election was not observed.
     pub fn cause(&self, epoch: i32) -> Option<LossCause> {
-        let erasure = self.epoch(epoch)?.erasure;
+        let erased_records = self.epoch(epoch)?.erased_records;
 
         // A broker that fails before it leads may be elected again, and is then in the ISR.
         let previous = self.epochs.iter().rfind(|it| it.number < epoch).map_or(-1, |it| it.number);
         let elections = || self.circumstances.elections.iter().filter(|(it, _)| (previous + 1..=epoch).contains(it));
         let unclean = elections().find_map(|(_, elected)| LossCause::of_unclean(*elected));
 
-        match (erasure, unclean) {
-            (Some(Erasure { cause, is_total: true }), _) | (Some(Erasure { cause, .. }), None) => Some(cause),
+        match (erased_records, unclean) {
+            (Some(ErasedRecords { cause, is_total: true }), _) | (Some(ErasedRecords { cause, .. }), None) => {
+                Some(cause)
+            }
             (_, Some(unclean)) => Some(unclean),
             // Any other leader has every committed record (KIP-966), and acks=all acknowledges only those.
             (None, None) => elections().next().map(|_| LossCause::AcksOne),

@@ -1,10 +1,10 @@
 //! One narrative for each action: what it caused, in order, and what that meant for the application.
 //!
-//! [`Narratives`] folds events into plots, by the rules of [`crate::cause`]. Every fact keeps its time, so that a narrative can
+//! [`Narratives`] sorts events into narratives, by the rules of [`crate::cause`]. Each fact keeps its time, so a narrative can
 //! be worded for any position of the playhead.
 
+mod facts;
 mod harm;
-mod plot;
 
 mod actions;
 mod effects;
@@ -29,9 +29,9 @@ use lab_runtime::{
 
 use self::{
     application::Application,
+    facts::{NarrativeFacts, Origin},
     harm::HarmLog,
-    ledger::Ledger,
-    plot::{Origin, Plot},
+    ledger::LossLedger,
     rebalance::Group,
 };
 pub use self::{
@@ -40,7 +40,7 @@ pub use self::{
 };
 use crate::{Subject, Tone, cause};
 
-const MAX_PLOTS: usize = 256;
+const MAX_NARRATIVES: usize = 256;
 const MAX_EVENTS: usize = 4096;
 
 /// An action and its effects, or effects without a known action. Its steps are in order of time.
@@ -70,14 +70,14 @@ pub struct Step {
 /// A fold over the events of one cluster, or of one branch of a simulation.
 #[derive(Default)]
 pub struct Narratives {
-    plots: Vec<Plot>,
+    narratives: Vec<NarrativeFacts>,
     /// The events that the causal rules search, oldest first.
     events: Vec<Event>,
     /// The narrative of each of `events`.
     origins: Vec<Option<Origin>>,
     notes: Vec<(Time, Action)>,
     groups: Vec<Group>,
-    ledger: Ledger,
+    ledger: LossLedger,
     application: Application,
     harms: HarmLog,
     /// The number of partitions of `__consumer_offsets`, or 0 if its creation was not observed.
@@ -124,11 +124,13 @@ impl Narratives {
     pub fn at(&self, view: &ClusterView, since: Time, focus: &TopicPartition) -> Vec<Narrative> {
         let latest = |narrative: &Narrative| narrative.steps.last().map(|step| step.at);
         let blockages = blockage::all(view);
-        let causes: Vec<_> = blockages.iter().filter_map(|it| Some((it.cause(&self.plots, view)?.1, it))).collect();
+        let causes: Vec<_> =
+            blockages.iter().filter_map(|it| Some((it.cause(&self.narratives, view)?.1, it))).collect();
 
         let mut narratives: Vec<Narrative> = Vec::new();
-        for (index, plot) in self.plots.iter().enumerate().filter(|(_, plot)| (since..=view.at).contains(&plot.began)) {
-            let own = causes.iter().filter(|(number, _)| *number == plot.number).map(|(_, it)| *it).collect();
+        for (index, facts) in self.narratives.iter().enumerate().filter(|(_, it)| (since..=view.at).contains(&it.began))
+        {
+            let own = causes.iter().filter(|(number, _)| *number == facts.number).map(|(_, it)| *it).collect();
             if let Some(narrative) = text::tell(self, index, own, view, focus) {
                 narratives.insert(narratives.partition_point(|it| latest(it) <= latest(&narrative)), narrative);
             }
@@ -146,7 +148,7 @@ impl Narratives {
     pub fn harms(&self, view: &ClusterView, since: Time) -> Vec<Harm> {
         let period = since..=view.at;
         let lost = self.ledger.total(&mut self.ledger.losses.iter().filter(|it| period.contains(&it.at)));
-        let blocked = blockage::harm(&Vec::from_iter(&blockage::all(view)), &self.plots, view);
+        let blocked = blockage::harm(&Vec::from_iter(&blockage::all(view)), &self.narratives, view);
         lost.into_iter().chain(self.harms.totals(None, period)).chain(blocked).collect()
     }
 
@@ -165,19 +167,23 @@ impl Narratives {
         Event { cause: request.map(|(frame, ..)| frame).or(event.cause), ..event.clone() }
     }
 
-    fn begin(&mut self, began: Time) -> &mut Plot {
-        let number = self.plots.last().map_or(0, |it| it.number + 1);
-        push_bounded(&mut self.plots, Plot { number, began, ..Plot::default() }, MAX_PLOTS);
-        self.plots.last_mut().expect("it was just added")
+    fn begin(&mut self, began: Time) -> &mut NarrativeFacts {
+        let number = self.narratives.last().map_or(0, |it| it.number + 1);
+        push_bounded(
+            &mut self.narratives,
+            NarrativeFacts { number, began, ..NarrativeFacts::default() },
+            MAX_NARRATIVES,
+        );
+        self.narratives.last_mut().expect("it was just added")
     }
 
-    fn plot(&mut self, origin: Origin) -> Option<&mut Plot> {
-        self.plots.iter_mut().rfind(|it| it.number == origin.plot)
+    fn narrative(&mut self, origin: Origin) -> Option<&mut NarrativeFacts> {
+        self.narratives.iter_mut().rfind(|it| it.number == origin.narrative)
     }
 
     fn origin_of(&self, event: &Event) -> Option<Origin> {
         let origin = self.origins[self.events.iter().rposition(|it| std::ptr::eq(it, event))?]?;
-        self.plots.first().is_some_and(|oldest| oldest.number <= origin.plot).then_some(origin)
+        self.narratives.first().is_some_and(|oldest| oldest.number <= origin.narrative).then_some(origin)
     }
 
     fn remember(&mut self, event: &Event, origin: Option<Origin>) {

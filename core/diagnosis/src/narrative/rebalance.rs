@@ -3,7 +3,7 @@
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::trace::{Event, EventKind, GroupEvent};
 
-use super::plot::{Detail, Origin};
+use super::facts::{Detail, Origin};
 use crate::cause::groups::client_of;
 
 const MAX_MEMBERS: usize = 1000;

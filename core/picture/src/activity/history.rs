@@ -33,7 +33,7 @@ pub enum Mark {
 
 /// A change of a mark's value.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Shift {
+pub struct MarkChange {
     pub partition: TopicPartition,
     pub mark: Mark,
     pub from: i64,
@@ -78,7 +78,7 @@ impl Activity {
         let values = self.marks.entry(partition.clone()).or_default().entry(mark.clone()).or_default();
         evict(values, MAX_VALUES);
         values.push((self.now, to));
-        self.shifts.push(Shift { partition: partition.clone(), mark, from, to });
+        self.shifts.push(MarkChange { partition: partition.clone(), mark, from, to });
     }
 }
 

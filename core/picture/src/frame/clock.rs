@@ -18,7 +18,7 @@ pub enum Pace {
 }
 
 impl Pace {
-    fn between(from: Knot, to: Knot) -> Self {
+    fn between(from: ClockPoint, to: ClockPoint) -> Self {
         match ((to.time.0 - from.time.0) as f64 / 1000.0 / (to.screen - from.screen)).round() as u32 {
             0 => Self::SlowMotion,
             1 => Self::RealTime,
@@ -51,30 +51,30 @@ pub struct PaceLabel {
 
 /// A point of the mapping.
 #[derive(Clone, Copy)]
-struct Knot {
+struct ClockPoint {
     time: Time,
     screen: f64,
-    /// Whether this knot ends a hold, and so is kept when a fast-forward is cancelled.
+    /// Whether this point ends a hold, and so is kept when a fast-forward is cancelled.
     is_held: bool,
 }
 
 /// A monotonic, piecewise linear mapping. An event changes only the part that follows it.
 pub struct Clock {
-    knots: Vec<Knot>,
-    /// The speed after the last knot, as a multiple of real time.
+    points: Vec<ClockPoint>,
+    /// The speed after the last point, as a multiple of real time.
     rate: u32,
 }
 
 impl Clock {
     /// Returns a clock that shows the time `start` at the screen time 0.
     pub fn new(start: Time, rate: u32) -> Self {
-        Self { knots: vec![Knot { time: start, screen: 0.0, is_held: false }], rate: rate.max(1) }
+        Self { points: vec![ClockPoint { time: start, screen: 0.0, is_held: false }], rate: rate.max(1) }
     }
 
     /// Returns the screen time of `time`. If the clock stops there, returns the end of that stop.
     pub fn screen(&self, time: Time) -> f64 {
-        let time = time.max(self.knots[0].time);
-        let (from, to) = self.segment(self.knots.partition_point(|knot| knot.time <= time));
+        let time = time.max(self.points[0].time);
+        let (from, to) = self.segment(self.points.partition_point(|point| point.time <= time));
         from.screen + (to.screen - from.screen) * (time.0 - from.time.0) as f64 / (to.time.0 - from.time.0) as f64
     }
 
@@ -98,7 +98,7 @@ impl Clock {
 
     /// Returns the cluster's time and the screen time up to which the mapping is planned.
     pub fn end(&self) -> (Time, f64) {
-        let last = self.knots[self.knots.len() - 1];
+        let last = self.points[self.points.len() - 1];
         (last.time, last.screen)
     }
 
@@ -106,7 +106,7 @@ impl Clock {
     pub fn advance(&mut self, time: Time, ms: f64) {
         let (end, screen) = self.end();
         assert!(end <= time && ms >= 0.0, "the clock never runs backwards");
-        self.knots.push(Knot { time, screen: screen + ms, is_held: false });
+        self.points.push(ClockPoint { time, screen: screen + ms, is_held: false });
     }
 
     /// Continues the mapping until `time`, at `rate` times real time or at its usual speed if that is higher.
@@ -120,14 +120,14 @@ impl Clock {
     /// Fixes the mapping up to `now`, and cancels any fast-forward after it.
     pub(crate) fn stop_hurrying(&mut self, now: Time) {
         let later = self.split_off(now);
-        self.knots.extend(later.into_iter().filter(|knot| knot.is_held));
+        self.points.extend(later.into_iter().filter(|point| point.is_held));
     }
 
     /// Lets the clock run at its usual speed after `now`.
     pub(crate) fn release(&mut self, now: Time) {
         // The playhead may be anywhere within the screen time of this microsecond.
         self.split_off(Time(now.0 + 1));
-        self.knots.last_mut().into_iter().for_each(|knot| knot.is_held = true);
+        self.points.last_mut().into_iter().for_each(|point| point.is_held = true);
     }
 
     /// Slows the clock from `now` on, so that it reaches `time` no earlier than at `screen`. Returns the added screen time.
@@ -136,43 +136,43 @@ impl Clock {
         self.stop_hurrying(now);
         let before = self.screen(time);
 
-        // The knot is needed even if nothing is added, or a later hold would stretch the way to it.
-        let index = self.knots.partition_point(|knot| knot.time < time);
-        if self.knots.get(index).is_none_or(|knot| knot.time > time) {
-            self.knots.insert(index, Knot { time, screen: before, is_held: true });
+        // The point is needed even if nothing is added, or a later hold would stretch the way to it.
+        let index = self.points.partition_point(|point| point.time < time);
+        if self.points.get(index).is_none_or(|point| point.time > time) {
+            self.points.insert(index, ClockPoint { time, screen: before, is_held: true });
         }
 
         // A later arrival is put off too, or the clock would jump to it.
         let (_, end) = self.end();
-        for knot in &mut self.knots[index..] {
-            let rest_ms = (knot.time.0 - time.0) as f64 / 1000.0 / f64::from(self.rate);
-            knot.screen = knot.screen.max(screen + rest_ms);
+        for point in &mut self.points[index..] {
+            let rest_ms = (point.time.0 - time.0) as f64 / 1000.0 / f64::from(self.rate);
+            point.screen = point.screen.max(screen + rest_ms);
         }
         self.end().1 - end
     }
 
     /// Drops the oldest part of a long mapping, for a cluster that cannot be rewound.
     pub(crate) fn forget_past(&mut self) {
-        evict(&mut self.knots, MAX_KNOTS);
+        evict(&mut self.points, MAX_KNOTS);
     }
 
-    /// Ends the knots with one at `time`, and returns the later ones.
-    fn split_off(&mut self, time: Time) -> Vec<Knot> {
-        let here = Knot { time, screen: self.screen(time), is_held: false };
-        let later = self.knots.split_off(self.knots.partition_point(|knot| knot.time <= time));
-        self.knots.extend((self.end().0 < time).then_some(here));
+    /// Ends the points with one at `time`, and returns the later ones.
+    fn split_off(&mut self, time: Time) -> Vec<ClockPoint> {
+        let here = ClockPoint { time, screen: self.screen(time), is_held: false };
+        let later = self.points.split_off(self.points.partition_point(|point| point.time <= time));
+        self.points.extend((self.end().0 < time).then_some(here));
         later
     }
 
     fn index_after(&self, screen: f64) -> usize {
-        self.knots.partition_point(|knot| knot.screen <= screen).max(1)
+        self.points.partition_point(|point| point.screen <= screen).max(1)
     }
 
-    /// Returns the knots before and at `index`. Beyond the last one, the second is extrapolated.
-    fn segment(&self, index: usize) -> (Knot, Knot) {
-        let from = self.knots[index - 1];
+    /// Returns the points before and at `index`. Beyond the last one, the second is extrapolated.
+    fn segment(&self, index: usize) -> (ClockPoint, ClockPoint) {
+        let from = self.points[index - 1];
         let time = from.time.plus_ms(1000 * u64::from(self.rate));
-        let beyond = Knot { time, screen: from.screen + 1000.0, is_held: false };
-        (from, self.knots.get(index).copied().unwrap_or(beyond))
+        let beyond = ClockPoint { time, screen: from.screen + 1000.0, is_held: false };
+        (from, self.points.get(index).copied().unwrap_or(beyond))
     }
 }

@@ -8,7 +8,7 @@ use lab_runtime::{machine::Time, trace::Event};
 
 use super::LiveScheduler;
 use crate::{
-    activity::{Channel, Content, Mark, NOBODY, Shift, Transfer},
+    activity::{Channel, Content, Mark, MarkChange, NOBODY, Transfer},
     frame::{Flight, HOP_MS, LONG_HOP_MS, SLIDE_MS},
 };
 
@@ -64,7 +64,7 @@ impl LiveScheduler {
         }
     }
 
-    pub(super) fn show_shift(&mut self, event: &Event, shift: Shift) {
+    pub(super) fn show_shift(&mut self, event: &Event, shift: MarkChange) {
         let has_moved = shift.from != NOBODY && shift.to != NOBODY;
         let is_drawn = self.focus.has_channel(Channel::Handover) && self.focus.has_partition(&shift.partition);
         if has_moved && matches!(shift.mark, Mark::Leader | Mark::Target(_)) {

@@ -1,4 +1,4 @@
-//! Shows a real cluster a little late, so that the film can hold its clock as it holds a simulation's.
+//! Shows a real cluster a little late, so that the scheduler can hold its clock as it holds a simulation's.
 //!
 //! Nodes report their state several times a second, but a record passes through all of them within a millisecond. The
 //! view at an instant is therefore the latest report, brought forward by the events since.
@@ -28,13 +28,13 @@ pub(super) const MAX_HELD_MS: f64 = (MAX_DELAY_MS - USUAL_DELAY_MS) as f64;
 #[derive(Default)]
 pub struct Delay {
     reports: VecDeque<ClusterView>,
-    /// The events that the film has yet to observe.
+    /// The events that the scheduler has yet to observe.
     waiting: Vec<Event>,
     /// The observed events that the oldest report may lack.
     observed: VecDeque<Event>,
-    /// The time of the latest report whose assignments the film has observed.
+    /// The time of the latest report whose assignments the scheduler has observed.
     assigned_at: Time,
-    /// The time of the latest action among the events that arrived since the film was last advanced.
+    /// The time of the latest action among the events that arrived since the scheduler was last advanced.
     acted_at: Option<Time>,
     screen: f64,
 }

@@ -14,7 +14,7 @@ use lab_runtime::{
 
 use super::{LiveScheduler, Source};
 use crate::{
-    activity::{Channel, Content, Shift, Transfer, is_drawn},
+    activity::{Channel, Content, MarkChange, Transfer, is_drawn},
     frame::{HOP_MS, LONG_HOP_MS},
 };
 
@@ -28,7 +28,7 @@ const PATIENCE_MS: f64 = 3000.0;
 const SPARSE_MS: u64 = 2400;
 
 #[derive(Default)]
-pub(super) struct Following {
+pub(super) struct RecordFollower {
     record: Option<Followed>,
     /// The screen time before which no other record is chosen.
     rests_until: f64,
@@ -54,7 +54,7 @@ struct Followed {
     hops: SortedSet<(Channel, NodeId)>,
 }
 
-impl Following {
+impl RecordFollower {
     /// Drops the followed record, because something else needs the attention until the screen time `screen`.
     pub fn rest(&mut self, screen: f64) {
         self.record = None;
@@ -77,7 +77,7 @@ impl Following {
     }
 
     /// Whether `shift` moves an offset past the followed record.
-    pub fn is_in(&self, shift: &Shift) -> bool {
+    pub fn is_in(&self, shift: &MarkChange) -> bool {
         let record = self.record.as_ref().filter(|record| record.request.partition.as_ref() == Some(&shift.partition));
         record.and_then(|record| record.offset).is_some_and(|offset| (shift.from..shift.to).contains(&offset))
     }

@@ -13,7 +13,7 @@ use lab_runtime::{
 
 use super::{LiveScheduler, Source, buffer::Buffer};
 use crate::{
-    activity::{Channel, Content, Shift, Transfer, evict, is_drawn},
+    activity::{Channel, Content, MarkChange, Transfer, evict, is_drawn},
     rows::Tone,
 };
 
@@ -229,7 +229,7 @@ pub(super) struct Journeys {
 
 impl Journeys {
     /// Whether `shift` passes the learner's latest record.
-    pub fn is_in(&self, shift: &Shift) -> bool {
+    pub fn is_in(&self, shift: &MarkChange) -> bool {
         let journey = self.all.last().filter(|journey| journey.partition == shift.partition);
         journey.is_some_and(|journey| journey.is_before(shift.to) && !journey.is_before(shift.from))
     }
@@ -241,14 +241,14 @@ impl Journeys {
 }
 
 impl LiveScheduler {
-    /// Adds an action of the user's, before its events. If it produces a record, the film follows that from now on.
+    /// Adds an action of the user's, before its events. If it produces a record, the scheduler follows that from now on.
     pub fn note(&mut self, at: Time, action: &Action) {
         if self.source == Source::Real {
             self.catch_up(at);
         } else {
             self.now = self.now.max(at);
             self.acted_at = at;
-            // Other actions interrupt the film by their events, but some have none, and must not wait for a reader.
+            // Other actions interrupt the motion by their events, but some have none, and must not wait for a reader.
             if matches!(action, Action::Produce { .. }) || self.screen() < self.reading.until {
                 self.interrupt();
             }

@@ -27,7 +27,7 @@ const HELD_US: u64 = 100;
 const MAX_SHOWN: usize = 64;
 
 #[derive(Default)]
-pub(super) struct Reading {
+pub(super) struct ReadingTime {
     /// The screen time at which the steps so far have been read.
     pub until: f64,
     /// The steps that have been on screen, each as the start of its narrative and its [`wording`].
@@ -35,7 +35,7 @@ pub(super) struct Reading {
     may_have_news: bool,
 }
 
-impl Reading {
+impl ReadingTime {
     pub fn observe(&mut self, event: &Event) {
         self.may_have_news |= cause::is_relevant(&event.kind) || matches!(event.kind, EventKind::BecameLeader { .. });
     }
@@ -71,7 +71,7 @@ impl LiveScheduler {
             }
         }
 
-        // After a rewind, the film is ahead of the playhead, and has its holds already.
+        // After a rewind, the schedule is ahead of the playhead, and has its holds already.
         if new_ms == 0.0 || !is_playing || now < self.now || !self.has_budget() {
             return;
         }

@@ -1,4 +1,4 @@
-//! The film: a schedule that grows with each event.
+//! Schedules a running cluster's flights. The schedule grows with each event.
 
 use lab_runtime::{
     machine::Time,
@@ -7,26 +7,27 @@ use lab_runtime::{
 };
 
 use super::{
-    decisions::Decisions, delay::MAX_HELD_MS, following::Following, journey::Journeys, reading::Reading, waits::Waits,
+    decisions::Decisions, delay::MAX_HELD_MS, following::RecordFollower, journey::Journeys, reading::ReadingTime,
+    waits::Waits,
 };
 use crate::{
-    activity::{Activity, Channel, Content, Effects, History, Shift, Transfer},
+    activity::{Activity, Channel, Content, Effects, History, MarkChange, Transfer},
     frame::{Clock, Flight, Focus, Frame, HOP_MS, LONG_HOP_MS, Pace, Schedule},
 };
 
-/// The kind of cluster whose events a film shows.
+/// The kind of cluster whose events are scheduled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
     /// A simulation, which usually runs at `rate` times real time.
     Simulated { rate: u32 },
-    /// A real cluster. Its screen time is wall-clock time, so the film must make up for each hold.
+    /// A real cluster. Its screen time is wall-clock time, so the scheduler must make up for each hold.
     Real,
 }
 
 pub struct LiveScheduler {
     /// The transfers that the picture can draw. A change applies to later events.
     pub focus: Focus,
-    /// Whether the user plays the film faster than usual, and so does not want to wait for routine records.
+    /// Whether the user plays the cluster faster than usual, and so does not want to wait for routine records.
     pub is_sped_up: bool,
     pub(super) source: Source,
     pub(super) activity: Activity,
@@ -40,9 +41,9 @@ pub struct LiveScheduler {
 
     pub(super) decisions: Decisions,
     pub(super) journeys: Journeys,
-    pub(super) following: Following,
+    pub(super) following: RecordFollower,
     pub(super) waits: Waits,
-    pub(super) reading: Reading,
+    pub(super) reading: ReadingTime,
 }
 
 impl LiveScheduler {
@@ -59,9 +60,9 @@ impl LiveScheduler {
             stands_until: 0.0,
             decisions: Decisions::default(),
             journeys: Journeys::default(),
-            following: Following::default(),
+            following: RecordFollower::default(),
             waits: Waits::default(),
-            reading: Reading::default(),
+            reading: ReadingTime::default(),
         }
     }
 
@@ -194,7 +195,7 @@ impl LiveScheduler {
         added_ms
     }
 
-    pub(super) fn slide(&mut self, shift: Shift, ms: f64) {
+    pub(super) fn slide(&mut self, shift: MarkChange, ms: f64) {
         let start = self.screen();
         if self.focus.has_partition(&shift.partition) {
             self.schedule.add_slide(shift, start..start + ms);

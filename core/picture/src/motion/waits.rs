@@ -1,6 +1,6 @@
 //! The waits for a time-out after a fault. Each begins in real time, and is then hurried so that it takes seconds.
 //!
-//! A fault only suggests a time-out, which is enough to lay out a stretch that is skipped. While the film plays, the view's
+//! A fault only suggests a time-out, which is enough to lay out a stretch that is skipped. During playback, the view's
 //! deadlines decide whether that time-out is running.
 
 use lab_common::id::NodeId;

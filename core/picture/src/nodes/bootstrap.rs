@@ -21,7 +21,7 @@ const RECORDS: usize = 2;
 
 /// What a producer knows of the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Discovery {
+pub struct ProducerKnowledge {
     /// The brokers in its `bootstrap.servers`, each with its address.
     pub servers: Vec<(NodeId, String)>,
     /// Each drawn partition, with its leader once a Metadata response has named one.
@@ -32,7 +32,7 @@ pub struct Discovery {
     pub records: Vec<(Tile, Tone)>,
 }
 
-impl Discovery {
+impl ProducerKnowledge {
     pub fn has_metadata(&self) -> bool {
         self.leaders.iter().any(|(_, leader)| leader.is_some())
     }
@@ -49,23 +49,23 @@ impl Discovery {
 
 impl Nodes {
     /// Redraws each producer with what `known` returns for its name, and with the wires that follow from that.
-    pub fn add_discoveries(&mut self, view: &ClusterView, known: &dyn Fn(&str) -> Discovery) {
+    pub fn add_discoveries(&mut self, view: &ClusterView, known: &dyn Fn(&str) -> ProducerKnowledge) {
         self.wires.retain(|wire| wire.channel != Channel::Write);
         for node in &mut self.nodes {
             if let Some(producer) = view.producers().find(|it| it.id == node.id) {
                 let newest = &producer.callbacks[producer.callbacks.len().saturating_sub(RECORDS)..];
                 let records = newest.iter().map(record).collect();
-                node.contents = Contents::Discovery(Discovery { records, ..known(&producer.name) });
+                node.contents = Contents::Discovery(ProducerKnowledge { records, ..known(&producer.name) });
                 // The records show their own results.
                 node.lines.clear();
-                if node.card.party.tone == Tone::Plain {
-                    node.card.party.state.clear();
+                if node.card.participant.tone == Tone::Plain {
+                    node.card.participant.state.clear();
                 }
             } else if let Some(broker) = view.node(node.id) {
                 // A client sees only an address, and whether a process responds there.
                 let (state, tone) = marks::process_state(broker.process).unwrap_or((&broker.address, Tone::Plain));
-                node.card.party.state = state.into();
-                node.card.party.tone = tone;
+                node.card.participant.state = state.into();
+                node.card.participant.tone = tone;
             }
         }
 
@@ -87,8 +87,8 @@ impl Nodes {
 
 /// Whether the producer needs a bootstrap `server` that is down. A client reports no event for such an attempt to
 /// connect, because it does not know which broker the address belongs to.
-fn is_refused(discovery: &Discovery, server: &Node) -> bool {
-    server.card.party.tone == Tone::Down && !discovery.has_metadata() && !discovery.records.is_empty()
+fn is_refused(discovery: &ProducerKnowledge, server: &Node) -> bool {
+    server.card.participant.tone == Tone::Down && !discovery.has_metadata() && !discovery.records.is_empty()
 }
 
 fn record(callback: &CallbackView) -> (Tile, Tone) {
@@ -102,7 +102,7 @@ fn record(callback: &CallbackView) -> (Tile, Tone) {
     (Tile { offset: -1, key: key.clone(), value, kind: TileKind::Record }, tone)
 }
 
-impl fmt::Display for Discovery {
+impl fmt::Display for ProducerKnowledge {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let addresses = Vec::from_iter(self.servers.iter().map(|(_, address)| address.as_str()));
         write!(f, "bootstrap.servers={}, {}", addresses.join(","), self.lines().join(", "))?;

@@ -8,9 +8,9 @@ use super::{Contents, Control, Node, Selection};
 use crate::{
     frame::Timers,
     marks, quorum,
-    quorum::Headcount,
-    replica::Standing,
-    rows::{Card, Line, Party, Tile, TileKind, Tone},
+    quorum::VoterCount,
+    replica::ReplicaStanding,
+    rows::{Card, Line, Participant, Tile, TileKind, Tone},
 };
 
 /// The number of records that fit on a card on a phone.
@@ -54,11 +54,11 @@ impl Context<'_> {
     fn controller(&self, node: &NodeView) -> Node {
         let Selection { control, first_metadata, .. } = *self.selection;
         let is_election = control == Some(Control::Election);
-        let mut party = quorum::voter(node, is_election);
+        let mut participant = quorum::voter(node, is_election);
         let voters = cluster::voters(self.view);
         if !voters.is_empty() && !voters.contains(&node.id) {
-            party.state = if cluster::runs(node) { "Observer, no vote" } else { "Not a voter" }.into();
-            party.tone = Tone::Absent;
+            participant.state = if cluster::runs(node) { "Observer, no vote" } else { "Not a voter" }.into();
+            participant.tone = Tone::Absent;
         }
 
         let epoch = |node: &NodeView| node.controller.as_ref().map(|log| log.epoch);
@@ -67,17 +67,23 @@ impl Context<'_> {
         let has_log = matches!(control, Some(Control::Logs | Control::Observers));
         let contents = Contents::Controller {
             timer: Timers::of(self.view).get(DeadlineKind::Election, node.id).filter(|_| is_election),
-            ballots: Headcount::of_ballots(node).or_else(won).filter(|_| is_election),
+            ballots: VoterCount::of_ballots(node).or_else(won).filter(|_| is_election),
             log: has_log.then(|| marks::metadata_log(node, first_metadata).tiles),
             positions: if control == Some(Control::Observers) { self.positions(node) } else { Vec::new() },
         };
 
         // A combined node has two cards.
-        let name = if node.broker.is_some() { party.part.clone() } else { node.id.to_string() };
-        Node { id: node.id, rack: node.rack.clone(), card: card(name, party), lines: self.settings(node), contents }
+        let name = if node.broker.is_some() { participant.part.clone() } else { node.id.to_string() };
+        Node {
+            id: node.id,
+            rack: node.rack.clone(),
+            card: card(name, participant),
+            lines: self.settings(node),
+            contents,
+        }
     }
 
-    fn positions(&self, controller: &NodeView) -> Vec<(Party, usize)> {
+    fn positions(&self, controller: &NodeView) -> Vec<(Participant, usize)> {
         let below = |end: i64| marks::metadata_tiles(controller, self.selection.first_metadata, &(0..end)).len();
         let committed = below(controller.controller.as_ref().map_or(0, |log| log.high_watermark));
         let mut positions = Vec::new();
@@ -89,7 +95,7 @@ impl Context<'_> {
                 behind => (format!("{behind} behind"), Tone::Bad),
             };
             positions.push((
-                Party { part: format!("broker:{}", node.id), name: format!("Broker {}", node.id), state, tone },
+                Participant { part: format!("broker:{}", node.id), name: format!("Broker {}", node.id), state, tone },
                 applied,
             ));
         }
@@ -130,7 +136,7 @@ impl Context<'_> {
         broker.contents = Contents::Broker(logs);
 
         if let Some((state, tone)) = self.condition(node) {
-            broker.card.party = Party { state, tone, ..broker.card.party };
+            broker.card.participant = Participant { state, tone, ..broker.card.participant };
         }
         Some(broker)
     }
@@ -144,20 +150,22 @@ impl Context<'_> {
             (NodeState::Down | NodeState::Paused | NodeState::Stopping | NodeState::Fenced, _) => return None,
             (_, []) => ("Registered", Tone::Plain),
             (_, [only @ Headline { partition, .. }]) if partition.replicas.contains(&node.id) => {
-                match Standing::of(self.view, only, node.id) {
-                    Standing::Leader if (partition.isr.len() as i32) < partition.min_insync_replicas => {
+                match ReplicaStanding::of(self.view, only, node.id) {
+                    ReplicaStanding::Leader if (partition.isr.len() as i32) < partition.min_insync_replicas => {
                         return Some((
                             format!("{} in sync, {} needed", partition.isr.len(), partition.min_insync_replicas),
                             Tone::Bad,
                         ));
                     }
-                    Standing::Leader => ("Leader", Tone::Leader),
-                    Standing::Elected => ("Elected, unaware", Tone::Bad),
-                    Standing::Outgoing | Standing::StaleLeader => ("Stale leader", Tone::Bad),
-                    Standing::OutOfSync => ("Out of sync", Tone::Bad),
-                    Standing::InSync | Standing::Adding | Standing::Removing | Standing::Unloaded | Standing::NoLog => {
-                        ("Follower", Tone::Plain)
-                    }
+                    ReplicaStanding::Leader => ("Leader", Tone::Leader),
+                    ReplicaStanding::Elected => ("Elected, unaware", Tone::Bad),
+                    ReplicaStanding::Outgoing | ReplicaStanding::StaleLeader => ("Stale leader", Tone::Bad),
+                    ReplicaStanding::OutOfSync => ("Out of sync", Tone::Bad),
+                    ReplicaStanding::InSync
+                    | ReplicaStanding::Adding
+                    | ReplicaStanding::Removing
+                    | ReplicaStanding::Unloaded
+                    | ReplicaStanding::NoLog => ("Follower", Tone::Plain),
                 }
             }
             _ => return None,
@@ -208,20 +216,20 @@ impl Context<'_> {
         let (state, tone) =
             marks::process_state(who.process).map_or((state, Tone::Plain), |(state, tone)| (state.into(), tone));
         let part = format!("{}:{}", kind.to_ascii_lowercase(), who.name);
-        let party = Party { part, name: format!("{kind} {}", who.name), state, tone };
-        Some(Node { id, rack, card: card(who.name.into(), party), lines, contents })
+        let participant = Participant { part, name: format!("{kind} {}", who.name), state, tone };
+        Some(Node { id, rack, card: card(who.name.into(), participant), lines, contents })
     }
 }
 
 fn future_controller(id: NodeId) -> Node {
-    let party = Party {
+    let participant = Participant {
         part: format!("controller:{id}"),
         name: format!("Controller {id}"),
         state: "Not started".into(),
         tone: Tone::Absent,
     };
     let contents = Contents::Controller { timer: None, ballots: None, log: None, positions: Vec::new() };
-    Node { id, rack: None, card: card(id.to_string(), party), lines: Vec::new(), contents }
+    Node { id, rack: None, card: card(id.to_string(), participant), lines: Vec::new(), contents }
 }
 
 /// Returns the last records of `log` before the offset `end`.
@@ -231,8 +239,8 @@ fn newest(log: &ReplicaView, end: i64) -> Vec<Tile> {
         .collect()
 }
 
-fn card(name: String, party: Party) -> Card {
-    Card { name, party, gauge: None, chips: Vec::new() }
+fn card(name: String, participant: Participant) -> Card {
+    Card { name, participant, gauge: None, chips: Vec::new() }
 }
 
 fn line(name: &str, text: String, tone: Tone) -> Line {

@@ -86,7 +86,8 @@ fn channel(from: &Node, to: &Node, view: &ClusterView, headlines: &[Headline]) -
 }
 
 pub(super) fn state(channel: Channel, from: &Node, to: &Node, view: &ClusterView) -> WireState {
-    let is_silent = |it: &Node| view.node(it.id).map_or(it.card.party.tone != Tone::Plain, |node| !cluster::runs(node));
+    let is_silent =
+        |it: &Node| view.node(it.id).map_or(it.card.participant.tone != Tone::Plain, |node| !cluster::runs(node));
     let cluster_id = |it: &Node| view.node(it.id).and_then(|node| node.cluster_id.as_ref());
     // Only the side that accepts the connection needs a correct address.
     let server = match channel {

@@ -3,21 +3,24 @@
 use super::duration;
 
 /// The states whose meaning decides their colour, in lower case.
-const MEANINGS: [(Shade, &str); 7] = [
+const MEANINGS: [(StateColour, &str); 7] = [
     (
-        Shade::Healthy,
+        StateColour::Healthy,
         "ok,up,running,alive,active,in isr,in sync,accepted,acknowledged,committed,received,done,met,fast,succeed,quiet,\
         reading,has partitions,reported,not throttled,listed,new leader,stable,available,connected,paid,shipped",
     ),
-    (Shade::Busy, "busy,working,processing,encodes,long job,video,stored,leader"),
-    (Shade::Waiting, "waiting,pending,joining,retrying,restoring,loading,rebalancing,catching up,behind,candidate"),
-    (Shade::Idle, "idle,exited,not sent,not started,no replica,unlisted,empty,follower"),
+    (StateColour::Busy, "busy,working,processing,encodes,long job,video,stored,leader"),
     (
-        Shade::Fault,
+        StateColour::Waiting,
+        "waiting,pending,joining,retrying,restoring,loading,rebalancing,catching up,behind,candidate",
+    ),
+    (StateColour::Idle, "idle,exited,not sent,not started,no replica,unlisted,empty,follower"),
+    (
+        StateColour::Fault,
         "down,crashed,failed,frozen,fenced,offline,cut,lost,rejected,blocked,stalled,slow,throttled,firing,cancelled",
     ),
-    (Shade::Named(0), "classic"),
-    (Shade::Named(1), "consumer"),
+    (StateColour::Named(0), "classic"),
+    (StateColour::Named(1), "consumer"),
 ];
 /// The number of colours for names, which are those of record keys.
 const NAMED_SHADES: u8 = 6;
@@ -43,7 +46,7 @@ pub struct Period {
 
 /// The colour of a state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shade {
+pub enum StateColour {
     Healthy,
     Busy,
     Waiting,
@@ -73,13 +76,13 @@ impl Period {
     }
 
     /// Returns the colour of this state, which depends on nothing else in the picture.
-    pub fn shade(&self) -> Shade {
+    pub fn shade(&self) -> StateColour {
         let text = self.text.to_ascii_lowercase();
         if let Some((shade, _)) = MEANINGS.iter().find(|(_, states)| states.split(',').any(|state| state == text)) {
             return *shade;
         }
         if self.is_gap {
-            return Shade::Fault;
+            return StateColour::Fault;
         }
 
         // "Broker 3" has the colour of "3", and consecutive IDs or letters never share one.
@@ -88,7 +91,7 @@ impl Period {
             _ => word.parse().ok(),
         };
         let index = text.split([' ', ',']).find_map(identity).unwrap_or_else(|| text.bytes().map(u64::from).sum());
-        Shade::Named((index % u64::from(NAMED_SHADES)) as u8)
+        StateColour::Named((index % u64::from(NAMED_SHADES)) as u8)
     }
 
     fn describe(&self) -> String {

@@ -4,7 +4,7 @@ use super::{Card, Tone};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Traffic {
-    pub stations: Vec<Station>,
+    pub endpoints: Vec<StreamEndpoint>,
     pub streams: Vec<Stream>,
     /// The rate that a wire of the full width stands for.
     pub full_rate: i64,
@@ -12,7 +12,7 @@ pub struct Traffic {
 
 /// An actor at which streams begin or end.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Station {
+pub struct StreamEndpoint {
     pub card: Card,
     /// Its position along the flow. Each stream leads from one stage to the next.
     pub stage: usize,
@@ -24,7 +24,7 @@ pub struct Station {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Stream {
-    /// The indices of its stations.
+    /// The indices of its endpoints.
     pub from: usize,
     pub to: usize,
     pub rate: Rate,
@@ -43,11 +43,11 @@ impl Traffic {
     pub(super) fn marks(&self) -> Vec<String> {
         let limit = |limit: Option<&Rate>| limit.map(|it| format!(", {}", it.text)).unwrap_or_default();
         let mut marks = Vec::new();
-        for station in &self.stations {
-            marks.push(format!("{}{}", station.card, limit(station.limit.as_ref())));
+        for endpoint in &self.endpoints {
+            marks.push(format!("{}{}", endpoint.card, limit(endpoint.limit.as_ref())));
         }
         for stream in &self.streams {
-            let [from, to] = [stream.from, stream.to].map(|index| &self.stations[index].card.party.name);
+            let [from, to] = [stream.from, stream.to].map(|index| &self.endpoints[index].card.participant.name);
             marks.push(format!("{from} to {to}: {}{}", stream.rate.text, limit(stream.limit.as_ref())));
         }
         marks

@@ -10,7 +10,7 @@ use lab_runtime::{
 use super::{Actor, Source, Table, TableRow, work};
 use crate::{
     marks,
-    rows::{Party, Tone},
+    rows::{Participant, Tone},
 };
 
 impl<'a> Source<'a> {
@@ -74,7 +74,7 @@ impl<'a> Source<'a> {
         let applications =
             || self.view.applications().filter(|it| team.iter().any(|own| own.who().id == it.consumer.id));
         Actor {
-            party: Party { part, name: self.title(team[0]).0, state, tone },
+            participant: Participant { part, name: self.title(team[0]).0, state, tone },
             clients: team.iter().map(|client| (client.who().id, client.who().name.to_owned())).collect(),
             work: work.map(|(_, work)| work),
             stages: applications().flat_map(|it| work::stages(it, self.labels)).collect(),
@@ -145,8 +145,8 @@ impl<'a> Source<'a> {
                 is_latest: latest.as_ref() == Some(key),
             });
             let name = format!("{kind}:{}", application.consumer.name);
-            let party = Party { part: name.clone(), name: title.into(), ..Party::default() };
-            Table { name, party, rows: rows.collect(), size: stores.iter().map(|store| store.size).sum() }
+            let participant = Participant { part: name.clone(), name: title.into(), ..Participant::default() };
+            Table { name, participant, rows: rows.collect(), size: stores.iter().map(|store| store.size).sum() }
         };
 
         let mut tables = Vec::new();
@@ -154,7 +154,7 @@ impl<'a> Source<'a> {
             let mut store = table("store", "State store", topology.stores.iter().collect());
             let has_standby = application.streams.iter().flat_map(|it| &it.tasks).any(|task| task.is_standby);
             if let Some(records) = self.restored(application.consumer.id).filter(|_| store.size > 0 && !has_standby) {
-                store.party.state = format!("{records} restored");
+                store.participant.state = format!("{records} restored");
             }
             tables.push(store);
         }

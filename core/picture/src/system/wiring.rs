@@ -9,7 +9,7 @@ use lab_runtime::view::{
 use super::{Actor, Source, Wire};
 
 /// The wires of one client, while they are collected.
-struct Harness<'a> {
+struct ClientWires<'a> {
     source: &'a Source<'a>,
     partitions: &'a [TopicPartition],
     actor: &'a str,
@@ -30,13 +30,14 @@ impl Source<'_> {
             }
 
             let is_running = matches!(who.process, ProcessState::Alive | ProcessState::Stopping);
-            let mut harness = Harness { source: self, partitions, actor: &actor.name, is_running, wires: &mut wires };
+            let mut client_wires =
+                ClientWires { source: self, partitions, actor: &actor.name, is_running, wires: &mut wires };
             match client {
                 ClientView::Producer(producer) => {
-                    self.written_topics(producer).iter().for_each(|it| harness.write_topic(it))
+                    self.written_topics(producer).iter().for_each(|it| client_wires.write_topic(it))
                 }
-                ClientView::Consumer(consumer) => harness.consumer(consumer, &[]),
-                ClientView::Application(application) => harness.application(application),
+                ClientView::Consumer(consumer) => client_wires.consumer(consumer, &[]),
+                ClientView::Application(application) => client_wires.application(application),
             }
         }
         wires
@@ -78,7 +79,7 @@ fn is_assigned(consumer: &ConsumerView, partition: &TopicPartition) -> bool {
     consumer.positions.iter().any(|it| it.name == *partition)
 }
 
-impl Harness<'_> {
+impl ClientWires<'_> {
     fn add(&mut self, wire: Wire) {
         match self.wires.iter_mut().find(|it| it.from == wire.from && it.to == wire.to) {
             Some(same) => same.is_idle &= wire.is_idle,

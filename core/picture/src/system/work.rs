@@ -7,7 +7,7 @@ use lab_runtime::{
     view::{ApplicationView, ClientView, ConsumerView, ProcessState, RecordInProgress, TopologyView},
 };
 
-use super::{Source, Stage, Work};
+use super::{ConnectorStage, Source, Work};
 use crate::{
     marks,
     rows::{Tile, TileKind, Tone},
@@ -170,13 +170,13 @@ fn aggregates_input(topology: &TopologyView) -> bool {
 }
 
 /// Returns the stages of a connector that has transformations (KIP-66).
-pub(super) fn stages(application: &ApplicationView, labels: &BTreeMap<String, String>) -> Vec<Stage> {
+pub(super) fn stages(application: &ApplicationView, labels: &BTreeMap<String, String>) -> Vec<ConnectorStage> {
     let Some((topology, connector)) = application.topology.as_deref().zip(application.connector()) else {
         return Vec::new();
     };
     let is_current = topology.record.as_ref().is_some_and(|it| it.step != Some(0) || it.exception.is_some());
     let failed = topology.record.as_ref().filter(|record| record.exception.is_some()).and_then(|record| record.step);
-    let stage = |(at, kind): (usize, &str)| Stage {
+    let stage = |(at, kind): (usize, &str)| ConnectorStage {
         name: labels.get(&topology.steps[at]).map_or(kind, String::as_str).into(),
         value: connector.trail.get(at + 1).filter(|_| is_current).cloned(),
         has_failed: failed == Some(at),

@@ -15,7 +15,7 @@ use crate::{
     questions::quiz,
     step,
     step::{
-        Captions, Play, StepRun, StepSpec,
+        Captions, FreeStep, StepRun, StepSpec,
         picture::{Body, Picture, Row, Tone},
     },
 };
@@ -83,7 +83,7 @@ impl Check<'_> {
         }
     }
 
-    fn tries(&mut self, step: usize, spec: &StepSpec, play: &Play, is_thorough: bool) {
+    fn tries(&mut self, step: usize, spec: &StepSpec, play: &FreeStep, is_thorough: bool) {
         let key = Captions::of(self.lesson, step).key;
         let start = spec.starting_knobs();
         let solution: Vec<Value> = play.knobs.iter().map(|knob| knob.solution.clone()).collect();
@@ -197,7 +197,7 @@ impl Check<'_> {
 }
 
 /// Returns the combinations of the knobs' values, or an even selection of them.
-fn combinations(play: &Play) -> Vec<Vec<Value>> {
+fn combinations(play: &FreeStep) -> Vec<Vec<Value>> {
     let mut all = vec![Vec::new()];
     for knob in &play.knobs {
         let mut values = knob.domain.values();
@@ -216,7 +216,7 @@ fn combinations(play: &Play) -> Vec<Vec<Value>> {
 /// Returns a problem for each callout on a part that a system does not have.
 fn stray_callouts(row: &Row) -> Vec<String> {
     let names = match &row.body {
-        Body::System(system) => Vec::from_iter(system.parties().into_iter().map(|(name, _)| name.to_owned())),
+        Body::System(system) => Vec::from_iter(system.participants().into_iter().map(|(name, _)| name.to_owned())),
         Body::Tiers(tiers) => tiers.subjects(),
         _ => return Vec::new(),
     };
@@ -245,7 +245,7 @@ fn missing_values(text: &str, variables: &Variables, picture: &Picture) -> Vec<S
 fn parts(picture: &Picture) -> Vec<String> {
     let mut parts = Vec::new();
     for row in &picture.rows {
-        parts.push(row.party.part.clone());
+        parts.push(row.participant.part.clone());
         match &row.body {
             Body::Log(log) => {
                 parts.extend(log.pins.iter().map(|pin| pin.part.to_owned()));
@@ -259,10 +259,10 @@ fn parts(picture: &Picture) -> Vec<String> {
             }
             Body::Cards(_) | Body::Nodes(_) => {
                 let cards = row.body.cards();
-                parts.extend(cards.iter().map(|card| card.party.part.clone()));
+                parts.extend(cards.iter().map(|card| card.participant.part.clone()));
                 parts.extend(cards.iter().flat_map(|card| &card.chips).map(|chip| chip.part.clone()));
             }
-            Body::Traffic(traffic) => parts.extend(traffic.stations.iter().map(|it| it.card.party.part.clone())),
+            Body::Traffic(traffic) => parts.extend(traffic.endpoints.iter().map(|it| it.card.participant.part.clone())),
             Body::System(system) => parts.extend(system.parts()),
             Body::Tiers(tiers) => parts.extend(tiers.parts()),
             Body::Scene(scene) => {

@@ -13,7 +13,7 @@ use crate::{
     questions::quiz,
     run::{
         changes::Changes,
-        outlook::{Outlook, Rehearsal},
+        outlook::{ForkedLesson, Outlook},
         progress::Progress,
     },
 };
@@ -31,7 +31,7 @@ impl Check<'_> {
         let mut world = World::new(scenario, lesson.seed);
         world.set_checking(false);
         world.run_until(lesson.begins_at);
-        let mut run = Rehearsal::new(lesson, &Progress::begin(lesson, &world.view()), &world);
+        let mut run = ForkedLesson::new(lesson, &Progress::begin(lesson, &world.view()), &world);
         let mut rng = fastrand::Rng::with_seed(lesson.seed);
         for step in &lesson.steps {
             match &step.kind {
@@ -53,7 +53,7 @@ impl Check<'_> {
         }
     }
 
-    fn evidence(&mut self, run: &Rehearsal<'_>, name: &str) {
+    fn evidence(&mut self, run: &ForkedLesson<'_>, name: &str) {
         let (lesson, key) = (self.lesson, format!("quiz.{name}"));
         let Some(template) = lesson.quiz(name).filter(|template| !template.lines.is_empty()) else { return };
         if self.rules == super::Rules::Course && template.evidence.is_empty() {
@@ -70,7 +70,7 @@ impl Check<'_> {
         }
     }
 
-    fn offer(&mut self, run: &Rehearsal<'_>, step: &Step, index: usize) {
+    fn offer(&mut self, run: &ForkedLesson<'_>, step: &Step, index: usize) {
         let (offer, key) = (&step.offer[index], format!("step.{}", step.name));
         let has_reply = self.lesson.offer_reply(step, index).is_some();
         let outlook = self.play(run, step, offer, has_reply);
@@ -88,7 +88,7 @@ impl Check<'_> {
     }
 
     /// Makes a move on a copy of `run`, checks the reply, and returns the outlook.
-    fn play(&mut self, run: &Rehearsal<'_>, step: &Step, lines: &str, has_reply: bool) -> Outlook {
+    fn play(&mut self, run: &ForkedLesson<'_>, step: &Step, lines: &str, has_reply: bool) -> Outlook {
         let (lesson, key, mut run) = (self.lesson, format!("step.{}", step.name), run.clone());
         let (mut changes, seen) = (Changes::since(run.world.now(), None), run.world.events().len());
         crate::format::line::split(lines).chain([FIRST_REPLY]).for_each(|line| _ = run.run(line));
@@ -109,7 +109,7 @@ impl Check<'_> {
 }
 
 /// Returns the commands of the process buttons that the step's scene offers now.
-fn buttons(run: &Rehearsal<'_>, step: &Step, is_incident: bool) -> Vec<String> {
+fn buttons(run: &ForkedLesson<'_>, step: &Step, is_incident: bool) -> Vec<String> {
     let verbs = step.scene.as_ref().filter(|_| !is_incident).map_or_else(|| SCENE_VERBS.to_vec(), SceneStep::verbs);
     let view = run.world.view();
     let nodes = || view.nodes.iter().map(|node| node.id).chain(view.clients.iter().map(|client| client.who().id));

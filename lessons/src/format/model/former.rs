@@ -11,7 +11,7 @@ use crate::{course::merged, format::raw::RawFormer, step};
 /// A lesson's steps, scenario and seed in release 0.2.0, kept so that progress saved by that release can be resumed. A
 /// field is `None` if it has not changed since.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Former {
+pub(super) struct FormerLesson {
     /// Maps each step index saved by release 0.2.0 to the step at which the learner now resumes. `None` if the steps
     /// have not changed since.
     steps: Option<Vec<usize>>,
@@ -20,9 +20,9 @@ pub(super) struct Former {
 }
 
 impl Reader<'_> {
-    pub(super) fn former(&mut self, raw: Option<&RawFormer>, steps: &[Step]) -> Former {
-        let (Some(raw), source) = (raw, self.lesson) else { return Former::default() };
-        let mut former = Former { seed: raw.seed, ..Former::default() };
+    pub(super) fn former(&mut self, raw: Option<&RawFormer>, steps: &[Step]) -> FormerLesson {
+        let (Some(raw), source) = (raw, self.lesson) else { return FormerLesson::default() };
+        let mut former = FormerLesson { seed: raw.seed, ..FormerLesson::default() };
         for name in raw.steps.iter().flatten() {
             match steps.iter().position(|step| step.name == *name.get_ref()) {
                 Some(index) => former.steps.get_or_insert_default().push(index),

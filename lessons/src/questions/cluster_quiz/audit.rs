@@ -7,7 +7,7 @@ use lab_sim::{
 };
 
 use super::{
-    Cluster, Posed, Preferences, Veto,
+    Cluster, PosedQuestion, Preferences, SkipReason,
     case::Case,
     fault,
     subject::{self, Subject},
@@ -22,7 +22,7 @@ pub struct Finding {
     pub kind: String,
     /// Whether the kind was posed in the chain of a diagnosis.
     pub is_diagnosed: bool,
-    pub result: Result<Posed, Veto>,
+    pub result: Result<PosedQuestion, SkipReason>,
 }
 
 /// Poses each kind that `is_included` and applies to `cluster`, and checks its key in forks of `world`. A cluster that
@@ -50,7 +50,7 @@ pub fn audit(
         if !matches!(cluster, Cluster::Simulated(_)) {
             case.confirm(&posed.question, world, &mut work)?;
         }
-        Ok::<_, Veto>(Some(posed))
+        Ok::<_, SkipReason>(Some(posed))
     };
 
     let mut findings = Vec::new();

@@ -8,7 +8,7 @@ use lab_sim::{
 };
 use thiserror::Error;
 
-use super::{Cluster, Posed, Target, Trial, subject::Subject};
+use super::{Cluster, PosedQuestion, Target, Trial, subject::Subject};
 use crate::{
     format::{
         fill::Variables,
@@ -31,7 +31,7 @@ const RESERVE_DIVISOR: usize = 3;
 
 /// The reason why a question that applies to a cluster is not posed.
 #[derive(Clone, Debug, PartialEq, Error)]
-pub enum Veto {
+pub enum SkipReason {
     /// The engine disagrees with the template's rule.
     #[error("a fork gave {observed} instead of {expected} for: {stem}")]
     Contradicted { stem: String, expected: Value, observed: Value },
@@ -45,15 +45,15 @@ pub enum Veto {
     Invalid(String),
 }
 
-impl From<String> for Veto {
+impl From<String> for SkipReason {
     fn from(why: String) -> Self {
         Self::Invalid(why)
     }
 }
 
-impl From<Veto> for String {
-    fn from(veto: Veto) -> Self {
-        veto.to_string()
+impl From<SkipReason> for String {
+    fn from(skip_reason: SkipReason) -> Self {
+        skip_reason.to_string()
     }
 }
 
@@ -102,7 +102,7 @@ impl<'a> Case<'a> {
         before: &Evidence,
         work: &mut usize,
         rng: &mut Rng,
-    ) -> Result<Posed, Veto> {
+    ) -> Result<PosedQuestion, SkipReason> {
         let mut question = self.question(before, rng)?;
         let mut trial = None;
         match cluster {
@@ -110,7 +110,7 @@ impl<'a> Case<'a> {
                 // A script that cannot finish would use up the work that a shorter one needs.
                 if fork::estimate_work(&self.script(), &self.variables, world, before) * self.delays_ms().len() > *work
                 {
-                    return Err(Veto::TooBusy);
+                    return Err(SkipReason::TooBusy);
                 }
                 question.reveal = self.confirm(&question, world, work)?.without_final_probes();
             }
@@ -122,7 +122,7 @@ impl<'a> Case<'a> {
         let node = (question.kind == Kind::Stage || self.usage.has_nodes).then_some(Target::Node);
         let names_partition = self.bank.words.heading(&format!("quiz.{}", question.name)).contains("{part}");
         let lesson = self.usage.lessons.get(&self.outcome.to_string()).map_or(&self.usage.lesson, |it| it.get_ref());
-        Ok(Posed {
+        Ok(PosedQuestion {
             question,
             about: self.partition.clone().filter(|_| names_partition),
             target: node.or(self.usage.has_offsets.then_some(Target::Offset)),
@@ -144,7 +144,7 @@ impl<'a> Case<'a> {
         repair.map(String::from).chain(self.template.lines.iter().cloned()).collect()
     }
 
-    fn question(&self, before: &Evidence, rng: &mut Rng) -> Result<Question, Veto> {
+    fn question(&self, before: &Evidence, rng: &mut Rng) -> Result<Question, SkipReason> {
         let mut question = quiz::compose(self.bank, self.template, &self.variables, before, before, rng)
             .map_err(|error| error.to_string())?;
 
@@ -165,19 +165,23 @@ impl<'a> Case<'a> {
     }
 
     /// Checks that two forks with different timing reach the outcome, and that each wrong repair fails.
-    pub fn confirm(&self, question: &Question, world: &World, work: &mut usize) -> Result<Reveal, Veto> {
+    pub fn confirm(&self, question: &Question, world: &World, work: &mut usize) -> Result<Reveal, SkipReason> {
         let reserve = *work / RESERVE_DIVISOR;
         let mut check = |lines: &[String], delay_ms, expected: &Value| {
             let forked = fork::fork_bounded(lines, &self.variables, world, delay_ms, work);
             if *work == 0 {
                 *work = reserve;
-                return Err(Veto::TooBusy);
+                return Err(SkipReason::TooBusy);
             }
 
             let (after, reveal) = forked?;
             let observed = self.observe(&after)?;
             if observed != *expected {
-                return Err(Veto::Contradicted { stem: question.stem.clone(), expected: expected.clone(), observed });
+                return Err(SkipReason::Contradicted {
+                    stem: question.stem.clone(),
+                    expected: expected.clone(),
+                    observed,
+                });
             }
             Ok(reveal)
         };
@@ -200,10 +204,11 @@ impl<'a> Case<'a> {
         if self.usage.unchanged.is_some() { &[0] } else { &[0, DELAY_MS] }
     }
 
-    fn observe(&self, after: &Evidence) -> Result<Value, Veto> {
-        let value = |expr: &Expr| expr.eval(&self.variables.scope(after)).map_err(|it| Veto::Invalid(it.to_string()));
+    fn observe(&self, after: &Evidence) -> Result<Value, SkipReason> {
+        let value =
+            |expr: &Expr| expr.eval(&self.variables.scope(after)).map_err(|it| SkipReason::Invalid(it.to_string()));
         match &self.usage.unchanged {
-            Some(unchanged) if !value(unchanged)?.is_true() => Err(Veto::Overtaken),
+            Some(unchanged) if !value(unchanged)?.is_true() => Err(SkipReason::Overtaken),
             _ => value(&self.usage.observed),
         }
     }

@@ -18,7 +18,7 @@ use lab_runtime::{metrics::LagStatus, view::ClusterView};
 use lab_sim::{goal::Evidence, sim::World};
 
 use super::{
-    Cluster, NAME, Posed,
+    Cluster, NAME, PosedQuestion,
     case::Case,
     subject::{self, Subject, partitions},
 };
@@ -98,7 +98,7 @@ pub fn replacement(bank: &Lesson, item: &Item) -> Option<Item> {
 }
 
 /// Poses the question of a chain's `item`. `world` is that of [`interview::prepare`].
-pub fn pose_item(bank: &Lesson, item: &Item, world: &World) -> Result<Posed, String> {
+pub fn pose_item(bank: &Lesson, item: &Item, world: &World) -> Result<PosedQuestion, String> {
     let (chain, position) = locate(bank, item)?;
     let before = Evidence::begin(&world.view());
     let (case, mut rng) = case(bank, item, &chain.links[position], world, &before)?;

@@ -4,13 +4,13 @@ use lab_common::id::NodeId;
 use lab_diagnosis::status::{Health, Problem};
 use lab_runtime::view::{Action, ClusterView, ProcessState};
 
-use super::{Posed, Trial};
+use super::{PosedQuestion, Trial};
 
 /// The questions of one quiz. [`super::next_question`] adds to it.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     /// Why kinds that applied were not posed in the latest selection, each as `kind: reason`.
-    pub vetoes: Vec<String>,
+    pub skip_reasons: Vec<String>,
     entries: Vec<Entry>,
     /// The nodes whose crash a question predicted, each with whether a later one has offered to start it.
     victims: Vec<(NodeId, bool)>,
@@ -30,7 +30,7 @@ pub enum Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Situation {
     problem: Problem,
-    parties: [Option<NodeId>; 2],
+    participants: [Option<NodeId>; 2],
 }
 
 /// A question's place in the chain with the index `chain`.
@@ -53,7 +53,7 @@ struct Entry {
 
 impl Situation {
     pub fn of(health: &Health) -> Self {
-        Self { problem: health.problem, parties: [health.culprit, health.peer] }
+        Self { problem: health.problem, participants: [health.culprit, health.peer] }
     }
 }
 
@@ -96,7 +96,7 @@ impl History {
         self.entries.iter().rposition(|entry| entry.kind == kind)
     }
 
-    pub(super) fn has_question(&self, posed: &Posed) -> bool {
+    pub(super) fn has_question(&self, posed: &PosedQuestion) -> bool {
         let text = text(posed);
         self.entries.iter().any(|entry| entry.text == text)
     }
@@ -109,7 +109,7 @@ impl History {
 
     pub(super) fn add(
         &mut self,
-        posed: &Posed,
+        posed: &PosedQuestion,
         view: &ClusterView,
         situation: Option<Situation>,
         place: Option<Place>,
@@ -129,7 +129,7 @@ impl History {
     }
 }
 
-fn text(posed: &Posed) -> String {
+fn text(posed: &PosedQuestion) -> String {
     let right = posed.question.options.iter().find(|option| option.right);
     format!("{} {}", posed.question.stem, right.map_or("", |option| &option.text))
 }

@@ -9,7 +9,7 @@ use lab_runtime::view::Action;
 use lab_sim::goal::{Evidence, Expr};
 
 use super::{
-    Cluster, History, Posed, Preferences, Step,
+    Cluster, History, PosedQuestion, Preferences, Step,
     case::Case,
     fault,
     history::{Place, Situation},
@@ -37,14 +37,14 @@ pub fn next_question(
     cluster: Cluster<'_>,
     preferences: &Preferences,
     history: &mut History,
-) -> Option<Posed> {
+) -> Option<PosedQuestion> {
     let before = &match cluster {
         Cluster::Simulated(world) => Evidence::begin(&world.view()),
         Cluster::Real(view) | Cluster::Attached(view) => Evidence::begin(view),
     };
     let situation = preferences.diagnosis.as_ref().map(|it| Situation::of(&it.health));
     let rng = Rng::with_seed(preferences.seed);
-    history.vetoes.clear();
+    history.skip_reasons.clear();
 
     let mut selection = Selection { bank, cluster, before, preferences, history, situation, rng, work: MAX_CHAIN_WORK };
     let (mut posed, place) = selection.select()?;
@@ -63,7 +63,7 @@ pub fn next_question(
 }
 
 /// A question, with its place if it is part of a chain.
-type Selected = (Posed, Option<Place>);
+type Selected = (PosedQuestion, Option<Place>);
 
 struct Selection<'a> {
     bank: &'a Lesson,
@@ -132,7 +132,7 @@ impl<'a> Selection<'a> {
         let focus = concern.and_then(|it| it.partition.as_ref());
         self.reseed("");
         let subjects = subject::general(self.bank, self.cluster, self.before, focus, &mut self.rng);
-        let subjects = self.unless_vetoed("facts", subjects)?;
+        let subjects = self.unless_skipped("facts", subjects)?;
 
         let mut kinds = Vec::new();
         for (template, usage) in self.bank.kinds().filter(|(it, _)| !self.history.has_kind(&it.name, self.situation)) {
@@ -161,14 +161,14 @@ impl<'a> Selection<'a> {
     fn chain(&mut self, problem: &str, concern: &Health) -> Option<(Vec<Subject>, usize, &'a DiagnosisChain)> {
         self.reseed(problem);
         let subjects = subject::diagnosed(self.bank, self.cluster, self.before, concern, &mut self.rng);
-        let subjects = self.unless_vetoed("facts", subjects)?;
+        let subjects = self.unless_skipped("facts", subjects)?;
 
         let index = self.bank.diagnosis_of(problem, &subjects.first()?.variables, self.before)?;
         Some((subjects, index, &self.bank.bank.diagnoses[index]))
     }
 
     /// Poses `link` about the first of `subjects` to which it applies.
-    fn pose_link(&mut self, link: &Link, subjects: &[Subject]) -> Option<Posed> {
+    fn pose_link(&mut self, link: &Link, subjects: &[Subject]) -> Option<PosedQuestion> {
         for subject in subjects {
             if let Some(case) = self.case(&link.kind, slice::from_ref(subject), link.only.as_ref()) {
                 return self.pose(&format!("{} in its chain", link.kind), &case);
@@ -184,12 +184,12 @@ impl<'a> Selection<'a> {
 
         self.reseed(kind);
         let case = Case::select(self.bank, self.bank.kind(kind)?, subjects, only, self.before, &mut self.rng);
-        self.unless_vetoed(kind, case)?
+        self.unless_skipped(kind, case)?
     }
 
-    fn pose(&mut self, kind: &str, case: &Case<'_>) -> Option<Posed> {
+    fn pose(&mut self, kind: &str, case: &Case<'_>) -> Option<PosedQuestion> {
         let posed = case.pose(self.cluster, self.before, &mut self.work, &mut self.rng);
-        self.unless_vetoed(kind, posed)
+        self.unless_skipped(kind, posed)
     }
 
     /// Makes the random choices for `name` independent of what was tried before.
@@ -197,9 +197,9 @@ impl<'a> Selection<'a> {
         self.rng.seed(name.bytes().fold(self.preferences.seed, |seed, byte| seed.rotate_left(5) ^ u64::from(byte)));
     }
 
-    fn unless_vetoed<T>(&mut self, kind: &str, result: Result<T, impl Display>) -> Option<T> {
+    fn unless_skipped<T>(&mut self, kind: &str, result: Result<T, impl Display>) -> Option<T> {
         if let Err(reason) = &result {
-            self.history.vetoes.push(format!("{kind}: {reason}"));
+            self.history.skip_reasons.push(format!("{kind}: {reason}"));
         }
         result.ok()
     }

@@ -9,7 +9,7 @@ use crate::{
     step::{
         MAX_COLUMNS, RowKind, Track, fields,
         marks::shortened,
-        picture::{Band, Body, Card, Hop, Line, Messages, Party, Period, Plot, Shelf, Tile, TileKind, Tone},
+        picture::{Band, Body, Card, Hop, Line, Messages, Participant, Period, Plot, Shelf, Tile, TileKind, Tone},
         text::with_event,
     },
 };
@@ -31,11 +31,11 @@ pub(in crate::step) fn series(row: &RowKind) -> Vec<&Expr> {
 }
 
 impl Context<'_> {
-    pub(super) fn declared(&self, index: usize) -> (Party, Body) {
+    pub(super) fn declared(&self, index: usize) -> (Participant, Body) {
         let row = &self.spec.rows[index];
         let key = format!("row.{}", row.name);
         let words = &self.lesson.words;
-        let mut party = Party {
+        let mut participant = Participant {
             part: format!("row:{}", row.name),
             name: self.variables.fill(words.heading(&key)),
             state: self.variables.fill_known_sentences(words.label(&key, "state").unwrap_or_default()),
@@ -45,14 +45,14 @@ impl Context<'_> {
         let length_ms = self.plan.ends_at.ms_since(self.plan.opening.view.at);
         let body = match &row.kind {
             RowKind::Messages { left, right, hops } => {
-                party = self.side(left);
+                participant = self.side(left);
                 Body::Messages(self.messages(&key, self.side(right), hops))
             }
             RowKind::Cards(cards) => Body::Cards(self.present(cards).map(|card| self.card(&key, card)).collect()),
             RowKind::Lines { values, items } => Body::Lines(self.lines(&key, values.as_ref(), items)),
             RowKind::Shelf { part, keys, values, bad } => {
                 if let Some(part) = part {
-                    party.part = self.plan.opening.variables.fill(part);
+                    participant.part = self.plan.opening.variables.fill(part);
                 }
                 Body::Shelf(self.shelf(keys.as_ref(), values, bad.as_ref()))
             }
@@ -72,18 +72,18 @@ impl Context<'_> {
                 Body::Bands(bands.iter().enumerate().map(band).collect())
             }
         };
-        (party, body)
+        (participant, body)
     }
 
-    fn side(&self, part: &str) -> Party {
+    fn side(&self, part: &str) -> Participant {
         let part = self.plan.opening.variables.fill(part);
-        let mut party = self.party(&part);
-        self.rename(&mut party, &part);
-        party
+        let mut participant = self.participant(&part);
+        self.rename(&mut participant, &part);
+        participant
     }
 
-    fn messages(&self, key: &str, other: Party, declared: &[step::Hop]) -> Messages {
-        // The patterns name the parties of the premise, also if a variable has changed since.
+    fn messages(&self, key: &str, other: Participant, declared: &[step::Hop]) -> Messages {
+        // The patterns name the participants of the premise, also if a variable has changed since.
         let premise = &self.plan.opening.variables;
         let evidence = &self.progress.evidence;
         let mut events = Vec::new();
@@ -151,20 +151,20 @@ impl Context<'_> {
             _ => 1,
         };
         let state = texts.get(at).filter(|text| !text.is_empty()).or(texts.get(1)).unwrap_or(&"");
-        let mut party = self.party(&self.plan.opening.variables.fill(&card.part));
-        party.name = self.plan.opening.variables.fill(texts[0]);
-        if party.tone == Tone::Plain || tone != Tone::Plain {
-            party.state = self.variables.fill_known_sentences(state);
+        let mut participant = self.participant(&self.plan.opening.variables.fill(&card.part));
+        participant.name = self.plan.opening.variables.fill(texts[0]);
+        if participant.tone == Tone::Plain || tone != Tone::Plain {
+            participant.state = self.variables.fill_known_sentences(state);
         }
-        if party.tone == Tone::Plain {
-            party.tone = tone;
+        if participant.tone == Tone::Plain {
+            participant.tone = tone;
         }
         let share = |(value, max): &(Expr, Expr)| {
             let value = self.value(value).as_int().unwrap_or_default();
             value.saturating_mul(100).checked_div(self.value(max).as_int().unwrap_or_default()).unwrap_or_default()
         };
         let gauge = card.gauge.as_ref().map(|gauge| share(gauge).clamp(0, 100));
-        Card { name: card.name.clone(), party, gauge, chips: Vec::new() }
+        Card { name: card.name.clone(), participant, gauge, chips: Vec::new() }
     }
 
     pub(super) fn shelf(&self, keys: Option<&Expr>, values: &Expr, bad: Option<&Expr>) -> Shelf {

@@ -5,10 +5,10 @@ use lab_runtime::view::{ConsumerView, GroupState, ProcessState};
 use lab_sim::goal::{consumer_lag, partition_owner};
 
 use super::{Context, has};
-use crate::step::picture::{Body, Group, Party, Queue, Tone};
+use crate::step::picture::{Body, Group, Participant, Queue, Tone};
 
 impl Context<'_> {
-    pub(super) fn group(&self, group: &str, topic: &str, partitions: usize, has_lag: bool) -> (Party, Body) {
+    pub(super) fn group(&self, group: &str, topic: &str, partitions: usize, has_lag: bool) -> (Participant, Body) {
         let members: Vec<&ConsumerView> =
             self.view.consumers().filter(|it| it.group_id.as_deref() == Some(group)).collect();
         let headlines = self.view.headline();
@@ -27,23 +27,23 @@ impl Context<'_> {
         let events = self.plan.events(self.progress);
         let has_stopped = |name: &str| events.iter().any(|it| it.name == "ConsumerStop" && has(it, "reader", name));
         let shown = members.iter().filter(|it| it.process != ProcessState::Down || has_stopped(&it.name));
-        let mut others: Vec<Party> = shown.map(|it| self.member(&it.name)).collect();
+        let mut others: Vec<Participant> = shown.map(|it| self.member(&it.name)).collect();
         others.retain(|other| queues.iter().all(|queue| queue.reader.part != other.part));
         for other in others.iter_mut().filter(|other| other.tone == Tone::Plain) {
             other.state = "No partition".into();
         }
-        let party = Party {
+        let participant = Participant {
             part: format!("group:{group}"),
             name: format!("Group {group}"),
             state: String::new(),
             tone: Tone::Plain,
         };
-        (party, Body::Group(Group { topic: topic.into(), queues, others }))
+        (participant, Body::Group(Group { topic: topic.into(), queues, others }))
     }
 
     /// Returns the consumer that reads `partition`. During a rebalance there is none, whatever the coordinator has
     /// stored. A crashed consumer keeps its partitions until the coordinator removes it.
-    fn reader(&self, group: &str, members: &[&ConsumerView], partition: &TopicPartition) -> Party {
+    fn reader(&self, group: &str, members: &[&ConsumerView], partition: &TopicPartition) -> Participant {
         let is_reading = |it: &&&ConsumerView| {
             it.process != ProcessState::Down && it.positions.iter().any(|it| it.name == *partition)
         };
@@ -56,14 +56,16 @@ impl Context<'_> {
         let is_stable = || self.view.groups().iter().any(|it| it.id == group && it.state == GroupState::Stable);
         match reading.or(crashed).or_else(|| members.iter().find(is_owner).filter(|_| is_stable())) {
             Some(consumer) => self.member(&consumer.name),
-            None => Party { part: String::new(), name: "Unassigned".into(), state: String::new(), tone: Tone::Bad },
+            None => {
+                Participant { part: String::new(), name: "Unassigned".into(), state: String::new(), tone: Tone::Bad }
+            }
         }
     }
 
-    fn member(&self, name: &str) -> Party {
+    fn member(&self, name: &str) -> Participant {
         let part = format!("consumer:{name}");
-        let mut party = self.party(&part);
-        self.rename(&mut party, &part);
-        party
+        let mut participant = self.participant(&part);
+        self.rename(&mut participant, &part);
+        participant
     }
 }

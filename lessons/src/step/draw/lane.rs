@@ -5,7 +5,7 @@ use lab_runtime::view::{ConsumerView, InTransaction};
 use lab_sim::goal::{Fact, Value, committed_offset};
 
 use super::{Context, has, is_about, leader_log};
-use crate::step::picture::{Axis, Body, Count, Deed, DeedKind, Lane, Party, Tone};
+use crate::step::picture::{Axis, Body, Count, Lane, Participant, RecordStatus, RecordStatusKind, Tone};
 
 /// The events of one consumer in the runs that a lane shows.
 #[derive(Default)]
@@ -24,35 +24,39 @@ impl<'a> Context<'a> {
         run: Option<usize>,
         partition: &TopicPartition,
         axis: Axis,
-    ) -> (Party, Body) {
+    ) -> (Participant, Body) {
         let consumer = self.view.consumers().find(|it| it.name == reader);
         let runs = self.runs(reader, consumer, run, partition);
-        let mut deeds: Vec<Deed> =
-            (axis.first..axis.end).filter_map(|offset| self.deed(&runs, consumer, partition, offset)).collect();
+        let mut statuses: Vec<RecordStatus> =
+            (axis.first..axis.end).filter_map(|offset| self.status(&runs, consumer, partition, offset)).collect();
         let has_crashed = runs.stop.is_some_and(|stop| !stop.field("graceful").is_true());
-        if let Some(deed) = deeds.iter_mut().find(|deed| deed.kind == DeedKind::Held).filter(|_| has_crashed) {
-            deed.kind = DeedKind::Crash;
-            deed.text = "Killed".into();
+        if let Some(status) =
+            statuses.iter_mut().find(|status| status.kind == RecordStatusKind::Held).filter(|_| has_crashed)
+        {
+            status.kind = RecordStatusKind::Crash;
+            status.text = "Killed".into();
             // What it held in memory is gone.
-            deeds.retain(|deed| deed.kind != DeedKind::Held);
+            statuses.retain(|status| status.kind != RecordStatusKind::Held);
         }
-        if !self.has_started && self.spec.is_prediction() && deeds.iter().all(|deed| deed.offset < axis.subject) {
-            let unknown = |offset| Deed { offset, key: None, kind: DeedKind::Unknown, text: "?".into() };
-            deeds.extend((axis.subject..axis.end).map(unknown));
+        if !self.has_started && self.spec.is_prediction() && statuses.iter().all(|status| status.offset < axis.subject)
+        {
+            let unknown =
+                |offset| RecordStatus { offset, key: None, kind: RecordStatusKind::Unknown, text: "?".into() };
+            statuses.extend((axis.subject..axis.end).map(unknown));
         }
-        let mut party = self.party(&format!("consumer:{reader}"));
+        let mut participant = self.participant(&format!("consumer:{reader}"));
         let (state, tone) = match consumer {
             _ if runs.is_future => ("Not running", Tone::Absent),
             _ if has_crashed => ("Crashed", Tone::Down),
             _ if runs.stop.is_some() => ("Stopped", Tone::Absent),
-            Some(it) if party.state.is_empty() && !it.positions.iter().any(|it| it.name == *partition) => {
+            Some(it) if participant.state.is_empty() && !it.positions.iter().any(|it| it.name == *partition) => {
                 ("No partition", Tone::Plain)
             }
-            _ => (party.state.as_str(), party.tone),
+            _ => (participant.state.as_str(), participant.tone),
         };
-        party.state = state.to_owned();
-        party.tone = tone;
-        (party, Body::Lane(Lane { deeds, jump: None }))
+        participant.state = state.to_owned();
+        participant.tone = tone;
+        (participant, Body::Lane(Lane { statuses, jump: None }))
     }
 
     /// Collects the events of `reader` on `partition`, in the run with the number `run` or in all. A run ends when the
@@ -87,13 +91,13 @@ impl<'a> Context<'a> {
         runs
     }
 
-    fn deed(
+    fn status(
         &self,
         runs: &Runs<'_>,
         consumer: Option<&ConsumerView>,
         partition: &TopicPartition,
         offset: i64,
-    ) -> Option<Deed> {
+    ) -> Option<RecordStatus> {
         let events: Vec<&Fact> =
             runs.events.iter().filter(|it| it.field("offset") == Value::Int(offset)).copied().collect();
         let named = |name: &'static str| events.iter().filter(move |event| event.name == name);
@@ -116,20 +120,20 @@ impl<'a> Context<'a> {
         let is_busy =
             runs.stop.is_none() && consumer.and_then(|it| it.working_on.as_ref()) == Some(&(partition.clone(), offset));
         let (kind, text) = match named("Failed").next_back() {
-            _ if is_hidden => (DeedKind::Passed, "Skipped".into()),
-            _ if named("Dropped").next().is_some() => (DeedKind::Passed, self.word("dropped", "Ignored")),
+            _ if is_hidden => (RecordStatusKind::Passed, "Skipped".into()),
+            _ if named("Dropped").next().is_some() => (RecordStatusKind::Passed, self.word("dropped", "Ignored")),
             Some(failure) if done == 0 || !has(failure, "then", "retry") && !has(failure, "then", "stop") => {
-                (DeedKind::Failed, failure_text(failure, named("Failed").count()))
+                (RecordStatusKind::Failed, failure_text(failure, named("Failed").count()))
             }
-            _ if is_repeated => (DeedKind::Again, self.word("again", "Again")),
-            _ if done > 0 => (DeedKind::Done, self.word("done", if is_instant { "Read" } else { "Done" })),
-            _ if is_busy => (DeedKind::Busy, self.word("busy", "Working")),
-            _ if runs.stop.is_some() => (DeedKind::Held, "Not done".into()),
-            _ => (DeedKind::Held, self.word("held", "In memory")),
+            _ if is_repeated => (RecordStatusKind::Again, self.word("again", "Again")),
+            _ if done > 0 => (RecordStatusKind::Done, self.word("done", if is_instant { "Read" } else { "Done" })),
+            _ if is_busy => (RecordStatusKind::Busy, self.word("busy", "Working")),
+            _ if runs.stop.is_some() => (RecordStatusKind::Held, "Not done".into()),
+            _ => (RecordStatusKind::Held, self.word("held", "In memory")),
         };
         // A record that has been removed since is known only from its event.
         let key = record.map_or_else(|| Some(latest.field("key").to_string()), |record| record.key.clone());
-        Some(Deed { offset, key, kind, text })
+        Some(RecordStatus { offset, key, kind, text })
     }
 
     /// Whether the record at `offset` was already gone at the step's premise.
@@ -138,29 +142,30 @@ impl<'a> Context<'a> {
     }
 
     /// Draws the delivery state of each record in a share group (KIP-932).
-    pub(super) fn shares(&self, group: &str, partition: &TopicPartition, axis: Axis) -> (Party, Body) {
+    pub(super) fn shares(&self, group: &str, partition: &TopicPartition, axis: Axis) -> (Participant, Body) {
         let events = self.progress.evidence.facts().iter().filter(|it| ["Acquired", "Settled"].contains(&it.name));
         let events: Vec<&Fact> = events.filter(|it| has(it, "group", group) && is_about(it, partition)).collect();
-        let deed = |offset: i64| {
+        let status = |offset: i64| {
             let latest = events.iter().rfind(|it| it.field("offset") == Value::Int(offset))?;
             let member = latest.field("member");
             let (kind, text) = match latest.field("delivery").as_int().unwrap_or_default() {
-                _ if latest.field("archived").is_true() => (DeedKind::Failed, "Archived".into()),
-                _ if has(latest, "outcome", "accepted") => (DeedKind::Done, member.to_string()),
+                _ if latest.field("archived").is_true() => (RecordStatusKind::Failed, "Archived".into()),
+                _ if has(latest, "outcome", "accepted") => (RecordStatusKind::Done, member.to_string()),
                 _ if latest.name == "Settled" && !has(latest, "outcome", "renewed") => {
-                    (DeedKind::Held, "Available".into())
+                    (RecordStatusKind::Held, "Available".into())
                 }
-                ..=1 => (DeedKind::Busy, member.to_string()),
-                delivery => (DeedKind::Busy, format!("{member}, try {delivery}")),
+                ..=1 => (RecordStatusKind::Busy, member.to_string()),
+                delivery => (RecordStatusKind::Busy, format!("{member}, try {delivery}")),
             };
             let key = Some(latest.field("key")).filter(|key| !key.is_none()).map(|key| key.to_string());
-            Some(Deed { offset, key, kind, text })
+            Some(RecordStatus { offset, key, kind, text })
         };
-        let party = Party { part: format!("group:{group}"), name: format!("Group {group}"), ..Party::default() };
-        (party, Body::Lane(Lane { deeds: (axis.first..axis.end).filter_map(deed).collect(), jump: None }))
+        let participant =
+            Participant { part: format!("group:{group}"), name: format!("Group {group}"), ..Participant::default() };
+        (participant, Body::Lane(Lane { statuses: (axis.first..axis.end).filter_map(status).collect(), jump: None }))
     }
 
-    pub(super) fn tally(&self, group: &str, partition: &TopicPartition, axis: Axis) -> (Party, Body) {
+    pub(super) fn tally(&self, group: &str, partition: &TopicPartition, axis: Axis) -> (Participant, Body) {
         let is_done =
             |it: &&Fact| it.name == "Processed" || it.name == "Delivered" && it.field("processing_ms") == Value::Int(0);
         let events = self.progress.evidence.facts().iter().filter(is_done);
@@ -175,8 +180,9 @@ impl<'a> Context<'a> {
             let times = offsets.iter().filter(|it| **it == offset).count();
             Count { offset, times, is_wrong: times > 1 || times == 0 && offset < committed && !is_in_progress }
         };
-        let party = Party { part: "tally".into(), name: "Processed".into(), state: String::new(), tone: Tone::Plain };
-        (party, Body::Tally((axis.first..axis.end.min(end)).map(count).collect()))
+        let participant =
+            Participant { part: "tally".into(), name: "Processed".into(), state: String::new(), tone: Tone::Plain };
+        (participant, Body::Tally((axis.first..axis.end.min(end)).map(count).collect()))
     }
 }
 

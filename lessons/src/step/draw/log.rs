@@ -7,12 +7,18 @@ use lab_sim::goal::{Fact, Value, committed_offset};
 use super::{Context, is_about, leader_log};
 use crate::step::{
     marks,
-    picture::{Axis, Body, Log, Note, Party, Pin, Stamp, Tile, TileKind, Tone},
+    picture::{Axis, Body, Log, Note, Participant, Pin, Stamp, Tile, TileKind, Tone},
     plan::Source,
 };
 
 impl Context<'_> {
-    pub(super) fn log(&self, index: usize, partition: &TopicPartition, axis: Axis, notes: &[Note]) -> (Party, Body) {
+    pub(super) fn log(
+        &self,
+        index: usize,
+        partition: &TopicPartition,
+        axis: Axis,
+        notes: &[Note],
+    ) -> (Participant, Body) {
         let rows = &self.plan.rows;
         let broker = if let Source::Replica(broker) = rows[index].source { Some(broker) } else { None };
         let log_in = |view| match broker {
@@ -60,9 +66,9 @@ impl Context<'_> {
             }
         }
 
-        let party = match broker {
+        let participant = match broker {
             Some(broker) => self.replica(broker, partition),
-            None => Party {
+            None => Participant {
                 part: format!("partition:{partition}"),
                 name: partition.to_string(),
                 state: now
@@ -72,7 +78,7 @@ impl Context<'_> {
                 tone: if now.is_some() { Tone::Plain } else { Tone::Absent },
             },
         };
-        (party, Body::Log(log))
+        (participant, Body::Log(log))
     }
 
     /// Returns the leader of `partition`, if it is running and has a row.
@@ -90,7 +96,7 @@ impl Context<'_> {
         let mut facts = self.progress.evidence.facts().iter();
         self.spec.stamp.as_deref() == Some("disk")
             && (is_down || self.is_starting(broker))
-            && facts.rfind(is_stop).is_some_and(|stop| self.plan.cast.power_losses.contains(&(broker, stop.at)))
+            && facts.rfind(is_stop).is_some_and(|stop| self.plan.participants.power_losses.contains(&(broker, stop.at)))
     }
 
     /// Returns a record that `broker` appended in this step before a clean shutdown, while it starts and has no log in
@@ -119,14 +125,14 @@ impl Context<'_> {
         })
     }
 
-    fn replica(&self, broker: NodeId, partition: &TopicPartition) -> Party {
-        let mut party = self.party(&format!("broker:{broker}"));
-        if party.tone == Tone::Down && self.has_lost_cache(broker) {
-            party.state = "No power".into();
+    fn replica(&self, broker: NodeId, partition: &TopicPartition) -> Participant {
+        let mut participant = self.participant(&format!("broker:{broker}"));
+        if participant.tone == Tone::Down && self.has_lost_cache(broker) {
+            participant.state = "No power".into();
         }
 
         let described = |view: &ClusterView| view.headline().into_iter().find(|it| it.partition.name == *partition);
-        let Some(now) = described(self.view).filter(|_| party.state.is_empty()) else { return party };
+        let Some(now) = described(self.view).filter(|_| participant.state.is_empty()) else { return participant };
         let has_led = described(&self.plan.opening.view).is_none_or(|it| it.partition.leader == broker.0);
         // A broker learns of its successor only from the controller.
         let is_stale = self.view.links.iter().any(|link| link.cut && [link.a, link.b].contains(&broker))
@@ -140,7 +146,7 @@ impl Context<'_> {
             false if is_stale => ("Stale leader", Tone::Leader),
             false => ("Out of sync", Tone::Bad),
         };
-        Party { state: state.into(), tone, ..party }
+        Participant { state: state.into(), tone, ..participant }
     }
 
     /// Returns the pin that `text` declares, such as `committed:billing`, or `was:committed:billing` for its place at

@@ -3,7 +3,7 @@
 use lab_common::id::NodeId;
 use lab_picture::{
     activity::Channel,
-    nodes::{Discovery, Nodes, Selection},
+    nodes::{Nodes, ProducerKnowledge, Selection},
 };
 use lab_runtime::view::Headline;
 use lab_sim::sim::Scenario;
@@ -11,7 +11,7 @@ use lab_sim::sim::Scenario;
 use super::{Context, has, is_about};
 use crate::step::{
     marks,
-    picture::{Body, Party, Shelf, Tone},
+    picture::{Body, Participant, Shelf, Tone},
 };
 
 impl Context<'_> {
@@ -27,8 +27,8 @@ impl Context<'_> {
         }
 
         for card in &mut cards {
-            let part = card.party.part.clone();
-            self.rename(&mut card.party, &part);
+            let part = card.participant.part.clone();
+            self.rename(&mut card.participant, &part);
         }
         Body::Cards(cards)
     }
@@ -50,7 +50,7 @@ impl Context<'_> {
     }
 
     /// Returns what `producer` has learned and contacted since the lesson began.
-    fn discovery(&self, selection: &Selection, producer: &str) -> Discovery {
+    fn discovery(&self, selection: &Selection, producer: &str) -> ProducerKnowledge {
         let mut leaders = Vec::from_iter(selection.partitions.iter().map(|partition| (partition.clone(), None)));
         let mut contacted = Vec::new();
         for fact in self.progress.evidence.facts() {
@@ -67,7 +67,7 @@ impl Context<'_> {
                 contacted.push(broker);
             }
         }
-        Discovery { servers: self.bootstrap_servers(), leaders, contacted, records: Vec::new() }
+        ProducerKnowledge { servers: self.bootstrap_servers(), leaders, contacted, records: Vec::new() }
     }
 
     /// Returns the brokers that the step's cluster began with, which are those that a simulated client lists.
@@ -84,28 +84,29 @@ impl Context<'_> {
     fn renamed(&self, mut drawn: Nodes) -> Body {
         for node in &mut drawn.nodes {
             if let Some(label) = self.lesson.labels.get(&node.card.name) {
-                node.card.party.name.clone_from(label);
+                node.card.participant.name.clone_from(label);
             }
         }
 
-        let racks = drawn.racks.iter_mut().map(|(_, party)| party);
-        for party in racks.chain(drawn.nodes.iter_mut().map(|node| &mut node.card.party)) {
-            let part = party.part.clone();
-            self.rename(party, &part);
+        let racks = drawn.racks.iter_mut().map(|(_, participant)| participant);
+        for participant in racks.chain(drawn.nodes.iter_mut().map(|node| &mut node.card.participant)) {
+            let part = participant.part.clone();
+            self.rename(participant, &part);
         }
         Body::Nodes(drawn)
     }
 
-    pub(super) fn metadata(&self, controller: NodeId, first: i64) -> (Party, Body) {
+    pub(super) fn metadata(&self, controller: NodeId, first: i64) -> (Participant, Body) {
         match self.view.node(controller) {
             Some(node) => (marks::voter(node), Body::Shelf(marks::metadata_log(node, first))),
-            None => {
-                (self.party(&format!("controller:{controller}")), Body::Shelf(Shelf { folded: 0, tiles: Vec::new() }))
-            }
+            None => (
+                self.participant(&format!("controller:{controller}")),
+                Body::Shelf(Shelf { folded: 0, tiles: Vec::new() }),
+            ),
         }
     }
 
-    pub(super) fn files(&self, id: NodeId) -> (Party, Body) {
+    pub(super) fn files(&self, id: NodeId) -> (Participant, Body) {
         let node = self.view.node(id);
         let kind =
             if node.is_some_and(|it| it.controller.is_some() && it.broker.is_none()) { "controller" } else { "broker" };
@@ -114,6 +115,6 @@ impl Context<'_> {
         if self.spec.is_prediction() && !self.has_started {
             lines.iter_mut().for_each(|line| line.tone = Tone::Plain);
         }
-        (self.party(&format!("{kind}:{id}")), Body::Lines(lines))
+        (self.participant(&format!("{kind}:{id}")), Body::Lines(lines))
     }
 }

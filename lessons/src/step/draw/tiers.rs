@@ -13,8 +13,8 @@ use crate::{
     course::glossary,
     step::{
         marks,
-        picture::{Body, Party, Tone},
-        tiers::Outline,
+        picture::{Body, Participant, Tone},
+        tiers::TiersOutline,
     },
 };
 
@@ -22,7 +22,7 @@ const MAX_LANES: usize = 4;
 const MAX_SCHEMAS: usize = 3;
 
 impl Context<'_> {
-    pub(super) fn tiers(&self, outline: &Outline) -> Body {
+    pub(super) fn tiers(&self, outline: &TiersOutline) -> Body {
         let logs = Vec::from_iter(outline.logs.iter().map(|(name, end)| self.tier_log(outline, name, *end)));
         let brokers = self.view.nodes.iter().filter(|node| node.broker.is_some()).count();
         let (name, state) = match &outline.logs[..] {
@@ -34,7 +34,7 @@ impl Context<'_> {
         let tiers = Tiers {
             writer: self.tier_writer(outline),
             lanes: if outline.is_one_topic() { self.key_lanes(outline) } else { Vec::new() },
-            kafka: Party { part: "broker".into(), name: name.into(), state, tone: Tone::Plain },
+            kafka: Participant { part: "broker".into(), name: name.into(), state, tone: Tone::Plain },
             registry: outline.has_registry.then(|| self.registry()),
             coordinator: outline.has_coordinator.then(|| self.titled(COORDINATOR, "Transaction coordinator")),
             transaction: self.transaction(outline, &logs),
@@ -51,14 +51,14 @@ impl Context<'_> {
         self.progress.evidence.facts().iter().filter(move |fact| fact.name == name)
     }
 
-    fn titled(&self, id: &str, name: &str) -> Party {
-        let mut party = Party { part: id.into(), name: name.into(), ..Party::default() };
-        self.rename(&mut party, id);
-        party
+    fn titled(&self, id: &str, name: &str) -> Participant {
+        let mut participant = Participant { part: id.into(), name: name.into(), ..Participant::default() };
+        self.rename(&mut participant, id);
+        participant
     }
 
     /// Draws the log of `partition`, which will end at the offset `end`.
-    fn tier_log(&self, outline: &Outline, partition: &TopicPartition, end: i64) -> Log {
+    fn tier_log(&self, outline: &TiersOutline, partition: &TopicPartition, end: i64) -> Log {
         // The wire of the only log needs a free slot to point at.
         let (slots, free) = match outline.logs.len() {
             1 => (if outline.has_registry { 5 } else { 6 }, 1),
@@ -71,18 +71,19 @@ impl Context<'_> {
 
         let name = partition.to_string();
         let title = if outline.is_one_topic() { &name } else { &partition.topic };
-        let mut party = Party { part: format!("partition:{name}"), name: title.clone(), ..Party::default() };
-        self.describe(&mut party, &name, log.map_or(0, |log| log.log_end_offset as usize));
+        let mut participant =
+            Participant { part: format!("partition:{name}"), name: title.clone(), ..Participant::default() };
+        self.describe(&mut participant, &name, log.map_or(0, |log| log.log_end_offset as usize));
 
         // The leader's response leaves at the instant of the append, and the wire must wait for it.
         let appends = self.facts_named("Appended").filter(|it| is_about(it, partition) && it.field("leader").is_true());
         let newest = appends.filter(|it| it.at == self.view.at).find_map(|it| it.field("offset").as_int());
         let next = newest.or(log.map(|log| log.log_end_offset)).unwrap_or_default();
-        Log { name, party, first, slots, tiles, next }
+        Log { name, participant, first, slots, tiles, next }
     }
 
     /// Returns a lane for each key that the lesson has used so far, and one for the step's records without a key.
-    fn key_lanes(&self, outline: &Outline) -> Vec<Lane> {
+    fn key_lanes(&self, outline: &TiersOutline) -> Vec<Lane> {
         let sends = self.sends(outline);
         let is_keyless = sends.last().is_none_or(|records| records.iter().any(|it| it.key.is_none()));
         let mut keys = Vec::from_iter(is_keyless.then_some(None));
@@ -107,12 +108,12 @@ impl Context<'_> {
         let registry = self.view.externals.iter().find(|it| it.kind == ExternalKind::SchemaRegistry);
         let schemas = registry.map_or(&[][..], |it| &it.schemas[it.schemas.len().saturating_sub(MAX_SCHEMAS)..]);
         Registry {
-            party: self.titled(REGISTRY, "Schema registry"),
+            participant: self.titled(REGISTRY, "Schema registry"),
             schemas: schemas.iter().map(|schema| (schema.id, schema.fields.clone())).collect(),
         }
     }
 
-    fn transaction(&self, outline: &Outline, logs: &[Log]) -> Option<Transaction> {
+    fn transaction(&self, outline: &TiersOutline, logs: &[Log]) -> Option<Transaction> {
         let producer = self.view.producers().find(|it| it.name == outline.writer)?.producer_id;
         let is_marker =
             |it: &&RecordView| matches!(it.transaction, InTransaction::CommitMarker | InTransaction::AbortMarker);

@@ -5,7 +5,7 @@ use lab_sim::goal::{Expr, occurrences};
 use super::Context;
 use crate::step::{
     fields,
-    picture::{Rate, Station, Stream, Tone, Traffic},
+    picture::{Rate, Stream, StreamEndpoint, Tone, Traffic},
     traffic,
     traffic::{Measure, PER_SECOND},
 };
@@ -20,30 +20,30 @@ impl Context<'_> {
             limits.find_map(|(limit, _)| self.rate(key, limit, false))
         };
 
-        let mut stations = Vec::new();
-        for traffic::Station { card: item, stage, pile } in &declared.stations {
-            let mut station = Station { card: self.card(key, item), stage: *stage, pile: None, limit: None };
+        let mut endpoints = Vec::new();
+        for traffic::StreamEndpoint { card: item, stage, pile } in &declared.endpoints {
+            let mut endpoint = StreamEndpoint { card: self.card(key, item), stage: *stage, pile: None, limit: None };
             if self.is_present(item) {
-                station.pile = pile.as_ref().map(|(waiting, most)| (self.amount(waiting), self.amount(most)));
-                station.limit = limit(&item.name);
+                endpoint.pile = pile.as_ref().map(|(waiting, most)| (self.amount(waiting), self.amount(most)));
+                endpoint.limit = limit(&item.name);
             } else {
                 // It keeps its place, so that nothing moves when it appears.
-                station.card.party.tone = Tone::Absent;
-                station.card.party.state = self.lesson.words.label(key, "none").unwrap_or_default().into();
-                station.card.gauge = None;
+                endpoint.card.participant.tone = Tone::Absent;
+                endpoint.card.participant.state = self.lesson.words.label(key, "none").unwrap_or_default().into();
+                endpoint.card.gauge = None;
             }
-            stations.push(station);
+            endpoints.push(endpoint);
         }
 
         let mut streams = Vec::new();
         for &(ref stream, [from, to]) in &declared.streams {
-            let ends = [from, to].map(|end| stations[end].card.party.tone);
+            let ends = [from, to].map(|end| endpoints[end].card.participant.tone);
             let rate = self.rate(key, stream, ends.contains(&Tone::Down));
             if let Some(rate) = rate.filter(|_| !ends.contains(&Tone::Absent)) {
                 streams.push(Stream { from, to, rate, limit: limit(&stream.item.name) });
             }
         }
-        Traffic { stations, streams, full_rate: self.amount(&declared.full_rate).max(1) }
+        Traffic { endpoints, streams, full_rate: self.amount(&declared.full_rate).max(1) }
     }
 
     /// Draws a stream or limit that has a value, from its line `- NAME: Label | If good | If bad`.

@@ -4,14 +4,14 @@ use crate::{
     format::model::Reader,
     step::{
         raw::{RawItem, RawRow},
-        traffic::{Measure, Rate, Station, Traffic},
+        traffic::{Measure, Rate, StreamEndpoint, Traffic},
     },
 };
 
 impl Reader<'_> {
     pub(super) fn traffic(&mut self, row: &RawRow, names: &[String]) -> Option<Traffic> {
         let full_rate = self.required_expr(&row.kind, &row.max, "max", names)?;
-        let mut traffic = Traffic { stations: Vec::new(), streams: Vec::new(), limits: Vec::new(), full_rate };
+        let mut traffic = Traffic { endpoints: Vec::new(), streams: Vec::new(), limits: Vec::new(), full_rate };
         let is_stream = |item: &RawItem| item.from.is_some() || item.to.is_some();
         let mut known: Vec<&str> = Vec::new();
 
@@ -20,12 +20,12 @@ impl Reader<'_> {
                 Some(waiting) => Some((waiting, self.required_expr(&item.name, &item.max, "max", names)?)),
                 None => None,
             };
-            traffic.stations.push(Station { card: self.card(item, names), stage: 0, pile });
+            traffic.endpoints.push(StreamEndpoint { card: self.card(item, names), stage: 0, pile });
             known.push(item.name.get_ref());
         }
 
         for item in row.items.iter().filter(|item| is_stream(item)) {
-            let actors = &known[..traffic.stations.len()];
+            let actors = &known[..traffic.endpoints.len()];
             let from = self.required(&item.name, &item.from, "from")?;
             let to = self.required(&item.name, &item.to, "to")?;
             let ends = [self.one_of(from, actors)?, self.one_of(to, actors)?];

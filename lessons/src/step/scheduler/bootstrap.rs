@@ -4,13 +4,13 @@ use lab_common::id::NodeId;
 use lab_picture::{
     activity::{Channel, Content, Transfer},
     frame::Flight,
-    nodes::{Contents, Discovery, Nodes, WireState},
+    nodes::{Contents, Nodes, ProducerKnowledge, WireState},
     place::Spot,
 };
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::trace::EventKind;
 
-use super::{Cue, ends::Context, samples::Sample, trace::Entry};
+use super::{PendingFlight, ends::Context, samples::Sample, trace::Entry};
 use crate::step::picture::{Body, Tone};
 
 impl Context<'_> {
@@ -36,7 +36,7 @@ impl Context<'_> {
     }
 
     /// Returns one lost flight for all of a producer's attempts to connect, when its send fails without metadata.
-    pub(super) fn failed_connection(&self, row: usize, Entry { event, .. }: &Entry<'_>) -> Option<Cue> {
+    pub(super) fn failed_connection(&self, row: usize, Entry { event, .. }: &Entry<'_>) -> Option<PendingFlight> {
         let EventKind::ProducerFailed(_) = event.kind else { return None };
         let drawn = nodes(self.after(event.at), row)?;
         let mut refused = drawn.wires.iter().filter(|it| it.channel == Channel::Other);
@@ -44,7 +44,7 @@ impl Context<'_> {
 
         let [from, to] = [wire.from, wire.to].map(|at| self.place(row, Spot::Item(drawn.nodes[at].card.name.clone())));
         let attempt = Transfer::of_event(event, Channel::Other, Content::message("Connect", Tone::Bad));
-        Some(Cue::before(event.at, Flight::new(Transfer { is_lost: true, ..attempt }, from, to)))
+        Some(PendingFlight::before(event.at, Flight::new(Transfer { is_lost: true, ..attempt }, from, to)))
     }
 }
 
@@ -52,7 +52,7 @@ fn nodes(sample: &Sample, row: usize) -> Option<&Nodes> {
     if let Body::Nodes(drawn) = &sample.picture.rows[row].body { Some(drawn) } else { None }
 }
 
-fn discovery(sample: &Sample, row: usize, producer: NodeId) -> Option<&Discovery> {
+fn discovery(sample: &Sample, row: usize, producer: NodeId) -> Option<&ProducerKnowledge> {
     let node = nodes(sample, row)?.nodes.iter().find(|node| node.id == producer)?;
     if let Contents::Discovery(discovery) = &node.contents { Some(discovery) } else { None }
 }

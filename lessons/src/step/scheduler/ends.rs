@@ -13,13 +13,12 @@ use lab_runtime::{
     trace::{EventKind, PipelineEvent, RecordPreview},
 };
 
-use super::{Cue, samples::Sample, trace::Entry};
+use super::{PendingFlight, samples::Sample, trace::Entry};
 use crate::{
     format::model::Lesson,
     step::{
-        StepRun,
-        cast::Holder,
-        marks,
+        StepRun, marks,
+        participants::ShelfOwner,
         picture::{Axis, Body, Heading, Hop, Row, Tile, TileKind, Tone},
         places,
         plan::Source,
@@ -45,29 +44,29 @@ impl<'a> Context<'a> {
     }
 
     /// Returns every flight that the step's picture can draw.
-    pub fn cues(&self) -> Vec<Cue> {
-        let mut cues = self.hops();
-        self.add_between_nodes(&mut cues);
+    pub fn pending_flights(&self) -> Vec<PendingFlight> {
+        let mut pending_flights = self.hops();
+        self.add_between_nodes(&mut pending_flights);
         for entry in self.entries {
-            self.add_records(entry, &mut cues);
-            self.add_messages(entry, &mut cues);
-            self.add_scene(entry, &mut cues);
-            self.add_system(entry, &mut cues);
-            self.add_tiers(entry, &mut cues);
+            self.add_records(entry, &mut pending_flights);
+            self.add_messages(entry, &mut pending_flights);
+            self.add_scene(entry, &mut pending_flights);
+            self.add_system(entry, &mut pending_flights);
+            self.add_tiers(entry, &mut pending_flights);
         }
-        cues.retain(|cue| (self.run.starts_at()..=self.run.ends_at()).contains(&cue.at));
+        pending_flights.retain(|pending| (self.run.starts_at()..=self.run.ends_at()).contains(&pending.at));
 
         for (row, _) in
-            self.run.plan.rows.iter().zip(&self.run.plan.cast.holders).filter(|(_, holder)| holder.is_some())
+            self.run.plan.rows.iter().zip(&self.run.plan.participants.holders).filter(|(_, holder)| holder.is_some())
         {
-            let mut landing: Vec<&mut Cue> =
-                cues.iter_mut().filter(|it| it.flight.to.spot_in(&row.id).is_some()).collect();
+            let mut landing: Vec<&mut PendingFlight> =
+                pending_flights.iter_mut().filter(|it| it.flight.to.spot_in(&row.id).is_some()).collect();
             if landing.chunk_by(|a, b| a.at == b.at).count() > MAX_SHELF_TRANSFERS {
-                landing.iter_mut().for_each(|cue| cue.flight.is_pulse = true);
+                landing.iter_mut().for_each(|pending| pending.flight.is_pulse = true);
             }
         }
-        self.add_routine(&mut cues);
-        cues
+        self.add_routine(&mut pending_flights);
+        pending_flights
     }
 
     /// Returns the last sample before the instant `at`.
@@ -122,23 +121,23 @@ impl<'a> Context<'a> {
     pub fn lane(&self, at: Time, partition: &TopicPartition, reader: NodeId) -> Option<(usize, Axis)> {
         let lanes = self.rows_of(partition).filter(|(_, source, _)| matches!(source, Source::Lane { .. }));
         lanes.map(|(index, _, axis)| (index, axis)).find(|(index, _)| {
-            let party = &self.before(at).picture.rows[*index].party;
-            let is_current_run = !matches!(party.tone, Tone::Down | Tone::Absent);
-            is_current_run && places::process(&self.after(at).view, &party.part) == Some(reader)
+            let participant = &self.before(at).picture.rows[*index].participant;
+            let is_current_run = !matches!(participant.tone, Tone::Down | Tone::Absent);
+            is_current_run && places::process(&self.after(at).view, &participant.part) == Some(reader)
         })
     }
 
-    pub fn shelf(&self, holder: &Holder) -> Option<usize> {
-        self.run.plan.cast.shelf(holder)
+    pub fn shelf(&self, holder: &ShelfOwner) -> Option<usize> {
+        self.run.plan.participants.shelf(holder)
     }
 
     /// Returns the place on a shelf at which `tile` lands at the instant `at`: its own, its key's, or the next free one.
     pub fn landing(&self, at: Time, row: usize, tile: &Tile) -> Place {
         let [before, after, ending] =
             [self.before(at), self.after(at), self.after(Time::MAX)].map(|it| tiles(&it.picture.rows[row]));
-        let column = match self.run.plan.cast.holders[row] {
+        let column = match self.run.plan.participants.holders[row] {
             // A log grows only at its end.
-            Some(Holder::Partition(_)) => {
+            Some(ShelfOwner::Partition(_)) => {
                 after.iter().skip(before.len()).find(|it| it.key == tile.key).map(|it| it.offset - after[0].offset)
             }
             _ => position(after, tile).or_else(|| position(ending, tile)),
@@ -196,7 +195,7 @@ impl<'a> Context<'a> {
     pub fn has_drawn_output(&self, reader: NodeId, partition: &TopicPartition, offset: i64) -> bool {
         let is_drawn = |target: &String| {
             self.run.plan.rows.iter().any(|row| row.columns.as_ref().is_some_and(|(it, _)| it.topic == *target))
-                || self.shelf(&Holder::Table(target.clone())).is_some()
+                || self.shelf(&ShelfOwner::Table(target.clone())).is_some()
         };
         self.entries.iter().filter(|entry| entry.event.node == reader).any(|entry| {
             matches!(&entry.event.kind, EventKind::Pipeline(PipelineEvent::Emitted { input, offset: of, target, .. })

@@ -2,13 +2,13 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::{
-    activity::{Channel, Content, Mark, NOBODY, Shift, Transfer},
+    activity::{Channel, Content, Mark, MarkChange, NOBODY, Transfer},
     frame::Flight,
     place::{Place, Spot},
 };
 use lab_runtime::{machine::Time, trace::EventKind};
 
-use super::{Cue, Reveal, ends::Context, samples::Sample, trace::Entry};
+use super::{PendingFlight, Reveal, ends::Context, samples::Sample, trace::Entry};
 use crate::step::{
     marks,
     picture::{Body, Heading, Hop, Messages, Row, Tone},
@@ -19,8 +19,8 @@ use crate::step::{
 
 impl Context<'_> {
     /// Returns a flight for each event that a row of messages declares.
-    pub(super) fn hops(&self) -> Vec<Cue> {
-        let mut cues = Vec::new();
+    pub(super) fn hops(&self) -> Vec<PendingFlight> {
+        let mut pending_flights = Vec::new();
         for sample in &self.samples[1..] {
             for row in &sample.picture.rows {
                 let Body::Messages(messages) = &row.body else { continue };
@@ -30,27 +30,31 @@ impl Context<'_> {
                     let mut rest = messages.hops[at..].iter().filter_map(|hop| self.hop(sample, row, hop));
                     let is_arriving = hop.at > self.run.starts_at() && rest.any(|(_, is_arrival)| is_arrival);
 
-                    let cue = if is_arriving { Cue::before(hop.at, flight) } else { Cue::at(hop.at, flight) };
+                    let pending = if is_arriving {
+                        PendingFlight::before(hop.at, flight)
+                    } else {
+                        PendingFlight::at(hop.at, flight)
+                    };
                     let so_far = Messages { hops: messages.hops[..=at].to_vec(), ..messages.clone() };
-                    cues.push(Cue { reveals: Some(Reveal::Hop(so_far)), ..cue });
+                    pending_flights.push(PendingFlight { reveals: Some(Reveal::Hop(so_far)), ..pending });
                 }
             }
         }
-        cues
+        pending_flights
     }
 
     /// Returns the flight of `hop`, and whether its event is the message's arrival rather than its departure.
     fn hop(&self, sample: &Sample, row: &Row, hop: &Hop) -> Option<(Flight, bool)> {
         let index = hop.event.checked_sub(self.run.premise.progress.evidence.seen())?;
         let Entry { event, received, .. } = self.entries.get(index as usize)?;
-        let [left, right] = <[_; 2]>::try_from(places::parties(row)).ok()?;
+        let [left, right] = <[_; 2]>::try_from(places::participants(row)).ok()?;
         let [(sender, from), (receiver, to)] = match hop.heading {
             Heading::Right => [left, right],
             Heading::Left => [right, left],
             Heading::Nowhere => return None,
         };
 
-        let [sender, receiver] = [sender, receiver].map(|party| places::process(&sample.view, &party.part));
+        let [sender, receiver] = [sender, receiver].map(|participant| places::process(&sample.view, &participant.part));
         let is_arrival = sender != Some(event.node) && !event.kind.is_action();
         let joins_parties =
             |it: &Transfer| sender.is_none_or(|id| id == it.sender) && receiver.is_none_or(|id| id == it.receiver);
@@ -66,7 +70,7 @@ impl Context<'_> {
         Some((Flight::new(transfer, from, to), is_arrival))
     }
 
-    pub(super) fn add_messages(&self, entry: &Entry<'_>, cues: &mut Vec<Cue>) {
+    pub(super) fn add_messages(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let at = entry.event.at;
         for transfer in entry.effects.transfers.iter().filter(|transfer| !transfer.is_lost) {
             let flights = match transfer.channel {
@@ -77,13 +81,15 @@ impl Context<'_> {
                 _ => continue,
             };
             let shown_at = |flight: &Flight| if flight.is_pulse { at } else { self.last_on_wire(transfer) };
-            cues.extend(flights.into_iter().map(|flight| Cue::at(shown_at(&flight), flight)));
+            pending_flights.extend(flights.into_iter().map(|flight| PendingFlight::at(shown_at(&flight), flight)));
         }
 
         for shift in &entry.effects.shifts {
             match &shift.mark {
-                Mark::Leader => cues.extend(self.crown(entry, shift).map(|flight| Cue::at(at, flight))),
-                Mark::Reader(group) => cues.extend(self.assignment(entry, group, shift)),
+                Mark::Leader => {
+                    pending_flights.extend(self.crown(entry, shift).map(|flight| PendingFlight::at(at, flight)))
+                }
+                Mark::Reader(group) => pending_flights.extend(self.assignment(entry, group, shift)),
                 _ => {}
             }
         }
@@ -96,12 +102,12 @@ impl Context<'_> {
                 self.commit(at, frame, partition, *offset)
             }
             (EventKind::Appended { partition, .. }, Some(frame)) if frame.channel == Channel::Replicate => {
-                let is_first = |it: &Flight| cues.iter().all(|cue| cue.flight.to != it.to);
+                let is_first = |it: &Flight| pending_flights.iter().all(|pending| pending.flight.to != it.to);
                 self.new_replica(at, frame, partition).filter(is_first)
             }
             _ => None,
         };
-        cues.extend(flight.map(|flight| Cue::before(at, flight)));
+        pending_flights.extend(flight.map(|flight| PendingFlight::before(at, flight)));
     }
 
     /// Returns the last instant before `transfer` arrives, or before an action may interfere with it.
@@ -198,7 +204,7 @@ impl Context<'_> {
         Some(Flight::new(response.clone(), from, to))
     }
 
-    fn crown(&self, entry: &Entry<'_>, shift: &Shift) -> Option<Flight> {
+    fn crown(&self, entry: &Entry<'_>, shift: &MarkChange) -> Option<Flight> {
         let [from, to] = [shift.from, shift.to].map(|id| NodeId(id as i32)).map(|broker| {
             self.replica(&shift.partition, broker).or_else(|| self.chip(entry.event.at, &shift.partition, broker))
         });
@@ -241,7 +247,7 @@ impl Context<'_> {
     }
 
     /// Returns a partition on its way to the member that is assigned it, or back from the one that revokes it.
-    fn assignment(&self, entry: &Entry<'_>, group: &str, shift: &Shift) -> Option<Cue> {
+    fn assignment(&self, entry: &Entry<'_>, group: &str, shift: &MarkChange) -> Option<PendingFlight> {
         let event = entry.event;
         let is_its = |it: &Source| matches!(it, Source::Group { group: of, topic, .. } if of == group && *topic == shift.partition.topic);
         let row = self.run.plan.rows.iter().position(|row| is_its(&row.source))?;
@@ -253,9 +259,9 @@ impl Context<'_> {
             |transfer| Transfer { partition: Some(shift.partition.clone()), content: Content::Partition, ..transfer };
         let local = of(Transfer::of_event(event, Channel::Handover, Content::Partition));
         Some(match entry.received.clone().filter(|frame| frame.channel == Channel::Membership) {
-            _ if shift.to == NOBODY => Cue::at(event.at, Flight::new(local, member, queue)),
-            Some(response) => Cue::before(event.at, Flight::new(of(response), queue, member)),
-            None => Cue::at(event.at, Flight::new(local, queue, member)),
+            _ if shift.to == NOBODY => PendingFlight::at(event.at, Flight::new(local, member, queue)),
+            Some(response) => PendingFlight::before(event.at, Flight::new(of(response), queue, member)),
+            None => PendingFlight::at(event.at, Flight::new(local, queue, member)),
         })
     }
 }

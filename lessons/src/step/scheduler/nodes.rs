@@ -10,7 +10,7 @@ use lab_picture::{
 use lab_runtime::trace::EventKind;
 
 use super::{
-    Cue,
+    PendingFlight,
     ends::{Context, tile_of},
     records::carrying,
     trace::Entry,
@@ -25,7 +25,7 @@ use crate::step::{
 type Kind = (Channel, NodeId, NodeId, bool);
 
 impl Context<'_> {
-    pub(super) fn add_between_nodes(&self, cues: &mut Vec<Cue>) {
+    pub(super) fn add_between_nodes(&self, pending_flights: &mut Vec<PendingFlight>) {
         for (row, planned) in self.run.plan.rows.iter().enumerate() {
             let Source::Nodes(selection) = &planned.source else { continue };
             let mut seen = Vec::new();
@@ -39,15 +39,15 @@ impl Context<'_> {
                 let transfers = sent.chain(self.metadata_records(selection, entry)).chain(watermark(selection, entry));
                 let transfers = transfers.chain(self.first_metadata(row, entry));
                 for flight in transfers.filter_map(|transfer| self.on_node_wire(row, transfer)) {
-                    cues.extend(self.node_cue(selection, flight, &mut seen));
+                    pending_flights.extend(self.node_flight(selection, flight, &mut seen));
                 }
-                cues.extend(self.failed_connection(row, entry));
+                pending_flights.extend(self.failed_connection(row, entry));
             }
         }
     }
 
     /// Lets the first traffic of each kind travel, and adds its kind to `seen`. Later records only flash.
-    fn node_cue(&self, selection: &Selection, flight: Flight, seen: &mut Vec<Kind>) -> Option<Cue> {
+    fn node_flight(&self, selection: &Selection, flight: Flight, seen: &mut Vec<Kind>) -> Option<PendingFlight> {
         let transfer = &flight.transfer;
         let is_error = match transfer.channel {
             Channel::Write => self.is_rejected(transfer),
@@ -60,12 +60,12 @@ impl Context<'_> {
         let is_subject = selection.has_bootstrap || transfer.partition.as_ref() == Some(&self.about);
         if !is_traffic || is_subject && !seen.contains(&kind) {
             seen.push(kind);
-            return Some(Cue::at(self.last_on_wire(transfer), flight));
+            return Some(PendingFlight::at(self.last_on_wire(transfer), flight));
         }
 
         let at = transfer.sent_at;
         matches!(transfer.channel, Channel::Write | Channel::Read)
-            .then(|| Cue::at(at, Flight { is_pulse: true, ..flight }))
+            .then(|| PendingFlight::at(at, Flight { is_pulse: true, ..flight }))
     }
 
     fn is_rejected(&self, write: &Transfer) -> bool {

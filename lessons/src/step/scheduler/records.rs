@@ -11,21 +11,20 @@ use lab_picture::{
 use lab_runtime::trace::{Event, EventKind, GroupEvent, PipelineEvent, RecordPreview, ShareRecords};
 
 use super::{
-    Cue, Reveal,
+    PendingFlight, Reveal,
     ends::{Context, tile_of},
     trace::Entry,
 };
 use crate::step::{
-    MAX_COLUMNS,
-    cast::Holder,
-    marks,
+    MAX_COLUMNS, marks,
+    participants::ShelfOwner,
     picture::{Body, Tile, TileKind},
     places,
     plan::Source,
 };
 
 impl Context<'_> {
-    pub(super) fn add_records(&self, entry: &Entry<'_>, cues: &mut Vec<Cue>) {
+    pub(super) fn add_records(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let event = entry.event;
         let flights = match (&event.kind, &entry.received) {
             (EventKind::Appended { partition, base_offset, last_offset, as_leader, .. }, Some(frame)) => {
@@ -37,13 +36,15 @@ impl Context<'_> {
             }
             (EventKind::Group(GroupEvent::Acquired { records, .. }), _) => {
                 let offsets = self.drawable(&records.partition, records.first..=records.last);
-                return cues.extend(offsets.filter_map(|offset| self.acquisition(event, records, offset)));
+                return pending_flights.extend(offsets.filter_map(|offset| self.acquisition(event, records, offset)));
             }
-            (EventKind::RecordProcessed { offset, .. }, _) => return cues.extend(self.processing(event, *offset)),
+            (EventKind::RecordProcessed { offset, .. }, _) => {
+                return pending_flights.extend(self.processing(event, *offset));
+            }
             (EventKind::Pipeline(change), Some(frame)) => Vec::from_iter(self.table_row(event, change, frame)),
             _ => return,
         };
-        cues.extend(flights.into_iter().map(|flight| Cue::before(event.at, flight)));
+        pending_flights.extend(flights.into_iter().map(|flight| PendingFlight::before(event.at, flight)));
     }
 
     /// Returns those of `offsets` that have a column or, for a partition without any, as many as a shelf holds.
@@ -59,7 +60,7 @@ impl Context<'_> {
         let at = event.at;
         let partition = event.kind.partition()?;
         let column = self.column(at, partition, event.node, offset);
-        let shelf = self.shelf(&Holder::Partition(partition.to_string())).filter(|_| as_leader);
+        let shelf = self.shelf(&ShelfOwner::Partition(partition.to_string())).filter(|_| as_leader);
         if column.is_none() && shelf.is_none() {
             return None;
         }
@@ -91,11 +92,12 @@ impl Context<'_> {
         let Event { at, node: reader, .. } = *event;
         let partition = event.kind.partition()?;
         let tile = || self.stored(at, partition, frame.sender, offset).filter(|tile| tile.kind != TileKind::Marker);
-        let shelved = || Some(self.taken_from(at, self.shelf(&Holder::Partition(partition.to_string()))?, &tile()?));
+        let shelved =
+            || Some(self.taken_from(at, self.shelf(&ShelfOwner::Partition(partition.to_string()))?, &tile()?));
         let source = self.column(at, partition, frame.sender, offset).or_else(shelved);
 
         let consumer = self.after(at).view.consumers().find(|consumer| consumer.id == reader)?;
-        let shelf = self.run.plan.cast.shelf_of(reader, consumer.group_id.as_ref());
+        let shelf = self.run.plan.participants.shelf_of(reader, consumer.group_id.as_ref());
         let to = match (self.lane(at, partition, reader), shelf) {
             // A consumer drops an aborted record by itself, so that one travels too (`CompletedFetch`).
             (Some((lane, _)), _) => self.place(lane, Spot::Column(offset)),
@@ -108,7 +110,7 @@ impl Context<'_> {
     }
 
     /// Returns a record that a leader locks for a share group's member (KIP-932).
-    fn acquisition(&self, event: &Event, records: &ShareRecords, offset: i64) -> Option<Cue> {
+    fn acquisition(&self, event: &Event, records: &ShareRecords, offset: i64) -> Option<PendingFlight> {
         let partition = &records.partition;
         let mut rows = self.rows_of(partition);
         let (lane, ..) = rows.find(|(_, it, _)| matches!(it, Source::Shares { group } if *group == records.group))?;
@@ -120,19 +122,19 @@ impl Context<'_> {
 
         // Without followers, a leader can append and lock a record in the same instant.
         Some(match self.before(event.at).view.replica(event.node, partition) {
-            Some(log) if offset < log.log_end_offset => Cue::before(event.at, flight),
-            _ => Cue { reveals: Some(Reveal::Delivery), ..Cue::at(event.at, flight) },
+            Some(log) if offset < log.log_end_offset => PendingFlight::before(event.at, flight),
+            _ => PendingFlight { reveals: Some(Reveal::Delivery), ..PendingFlight::at(event.at, flight) },
         })
     }
 
     /// Returns the pulse with which a member takes a record off its partition's pile. It has fetched that long before.
-    fn processing(&self, event: &Event, offset: i64) -> Option<Cue> {
+    fn processing(&self, event: &Event, offset: i64) -> Option<PendingFlight> {
         let mut transfer = Transfer::of_event(event, Channel::Handover, Content::Records { count: 1, first: None });
         let [from, to] = self.group_wire(&transfer)?;
 
         let log = self.after(event.at).view.furthest_replica(event.kind.partition()?)?;
         transfer.content = Content::Records { count: 1, first: marks::tile(log, None, offset).map(preview) };
-        Some(Cue::at(event.at, Flight { is_pulse: true, ..Flight::new(transfer, from, to) }))
+        Some(PendingFlight::at(event.at, Flight { is_pulse: true, ..Flight::new(transfer, from, to) }))
     }
 
     /// Returns a row on its way into a database's table, or out of it.
@@ -140,12 +142,12 @@ impl Context<'_> {
         let at = event.at;
         let (tile, from, to) = match change {
             PipelineEvent::Inserted { table, key, value, .. } => {
-                let shelf = self.shelf(&Holder::Table(table.clone()))?;
+                let shelf = self.shelf(&ShelfOwner::Table(table.clone()))?;
                 let tile = tile_of(&RecordPreview { key: Some(key.clone()), value: Some(value.clone()) });
                 (tile.clone(), self.writer(at, frame, table, &tile), self.landing(at, shelf, &tile))
             }
             PipelineEvent::RowRead { table, record } => {
-                let shelf = self.shelf(&Holder::Table(table.clone()))?;
+                let shelf = self.shelf(&ShelfOwner::Table(table.clone()))?;
                 let tile = tile_of(record);
                 (tile.clone(), self.taken_from(at, shelf, &tile), self.process(at, event.node))
             }
@@ -154,14 +156,14 @@ impl Context<'_> {
         Some(Flight::new(Transfer { channel: Channel::External, ..carrying(frame, tile) }, from, to))
     }
 
-    /// Adds a pulse for each write and read that `cues` lack, if a group's row has its wire.
-    pub(super) fn add_routine(&self, cues: &mut Vec<Cue>) {
-        let drawn: SortedSet<_> = cues.iter().map(|cue| cue.flight.transfer.event).collect();
+    /// Adds a pulse for each write and read that `pending_flights` lack, if a group's row has its wire.
+    pub(super) fn add_routine(&self, pending_flights: &mut Vec<PendingFlight>) {
+        let drawn: SortedSet<_> = pending_flights.iter().map(|pending| pending.flight.transfer.event).collect();
         let sent = self.entries.iter().flat_map(|entry| &entry.effects.transfers);
         let routine = sent.filter(|it| matches!(it.channel, Channel::Write | Channel::Read) && !it.is_lost);
         for transfer in routine.filter(|transfer| !drawn.contains(&transfer.event)) {
             if let Some([from, to]) = self.group_wire(transfer) {
-                cues.push(Cue::at(
+                pending_flights.push(PendingFlight::at(
                     transfer.sent_at,
                     Flight { is_pulse: true, ..Flight::new(self.with_preview(transfer), from, to) },
                 ));

@@ -11,7 +11,7 @@ use lab_picture::{
 use lab_runtime::trace::{EventKind, PipelineEvent, RecordPreview, TieredChange};
 
 use super::{
-    Cue,
+    PendingFlight,
     ends::{Context, tile_of},
     records::carrying,
     trace::Entry,
@@ -25,7 +25,7 @@ use crate::{
 const ROUTINE_RECORDS: i64 = 2;
 
 impl Context<'_> {
-    pub(super) fn add_scene(&self, entry: &Entry<'_>, cues: &mut Vec<Cue>) {
+    pub(super) fn add_scene(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let Some(scene) = self.run.plan.rows.iter().find_map(|row| match row.source {
             Source::Scene(scene) => Some(scene),
             _ => None,
@@ -34,22 +34,22 @@ impl Context<'_> {
         };
 
         let arrived = match scene {
-            Scene::Gate if self.highlights("tap") => self.on_tapped_wire(entry, cues),
-            Scene::Gate if self.highlights("authorizer") => self.at_authorizer(entry, cues),
+            Scene::Gate if self.highlights("tap") => self.on_tapped_wire(entry, pending_flights),
+            Scene::Gate if self.highlights("authorizer") => self.at_authorizer(entry, pending_flights),
             Scene::Machine if self.highlights("copies") => self.copies(entry),
             Scene::Machine if self.highlights("record") => self.between_caches(entry),
             _ => {
-                self.add_traffic(scene, entry, cues);
+                self.add_traffic(scene, entry, pending_flights);
                 self.between_parts(scene, entry)
             }
         };
         // A join's result leaves once its match can be seen.
-        let cue = if matches!(entry.event.kind, EventKind::Pipeline(PipelineEvent::Joined { .. })) {
-            Cue::at
+        let pending = if matches!(entry.event.kind, EventKind::Pipeline(PipelineEvent::Joined { .. })) {
+            PendingFlight::at
         } else {
-            Cue::before
+            PendingFlight::before
         };
-        cues.extend(arrived.into_iter().flatten().map(|flight| cue(entry.event.at, flight)));
+        pending_flights.extend(arrived.into_iter().flatten().map(|flight| pending(entry.event.at, flight)));
     }
 
     fn highlights(&self, kind: &str) -> bool {
@@ -58,7 +58,7 @@ impl Context<'_> {
     }
 
     /// Adds the frames that the event of `entry` sends. Where the scene's subject is not the traffic, they are routine.
-    fn add_traffic(&self, scene: Scene, entry: &Entry<'_>, cues: &mut Vec<Cue>) {
+    fn add_traffic(&self, scene: Scene, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let focus = Focus::of_scene(scene, &self.about);
         for transfer in entry.effects.transfers.iter().filter(|it| !it.is_lost) {
             let is_routine = transfer.offsets.end - transfer.offsets.start <= ROUTINE_RECORDS;
@@ -67,7 +67,9 @@ impl Context<'_> {
                 Scene::Directories if transfer.channel != Channel::Acknowledge => self.to_replica(transfer),
                 _ => focus.includes(transfer).then(|| Flight::on_map(transfer.clone())),
             };
-            cues.extend(flight.map(|flight| Cue::at(self.last_on_wire(transfer), Flight { is_pulse, ..flight })));
+            pending_flights.extend(
+                flight.map(|flight| PendingFlight::at(self.last_on_wire(transfer), Flight { is_pulse, ..flight })),
+            );
         }
     }
 

@@ -8,7 +8,7 @@ use lab_picture::{
 use lab_runtime::{machine::Time, trace::EventKind};
 
 use super::{
-    Cue, PREMISE_MS, StepScheduler,
+    PREMISE_MS, PendingFlight, StepScheduler,
     samples::Sample,
     stops::{self, Reason, Stop, TOGETHER_MS},
     waits::{self, Wait, WaitKind},
@@ -38,11 +38,16 @@ const CALLOUT_INTERVAL_MS: f64 = 2500.0;
 /// The most routine records that a step follows.
 const MAX_FOLLOWED: usize = 3;
 
-/// Returns the reel with as many of `cues` as can be played in time.
-pub(super) fn fit(lesson: &Lesson, run: &StepRun, samples: &[Sample], mut cues: Vec<Cue>) -> StepScheduler {
-    let mut pulses: Vec<Cue> = cues.extract_if(.., |cue| cue.flight.is_pulse).collect();
-    pulses.order_by_key(|cue| cue.at);
-    let mut stops = stops::list(samples, cues);
+/// Returns the schedule with as many of `pending_flights` as can be played in time.
+pub(super) fn fit(
+    lesson: &Lesson,
+    run: &StepRun,
+    samples: &[Sample],
+    mut pending_flights: Vec<PendingFlight>,
+) -> StepScheduler {
+    let mut pulses: Vec<PendingFlight> = pending_flights.extract_if(.., |pending| pending.flight.is_pulse).collect();
+    pulses.order_by_key(|pending| pending.at);
+    let mut stops = stops::list(samples, pending_flights);
 
     let instants = [run.starts_at()].into_iter().chain(stops.iter().map(|stop| stop.at)).chain([run.ends_at()]);
     let instants: Vec<Time> = instants.collect();
@@ -73,7 +78,7 @@ fn keep_first(stops: &mut [Stop], most: usize) {
     let mut kinds: Vec<Option<Channel>> = Vec::new();
     for stop in stops {
         let kind = match &stop.reason {
-            Reason::Flights(cues) => Some(cues[0].flight.transfer.channel),
+            Reason::Flights(pending_flights) => Some(pending_flights[0].flight.transfer.channel),
             Reason::Slides(_) => None,
             Reason::Change | Reason::Callout => continue,
         };
@@ -87,16 +92,16 @@ fn keep_first(stops: &mut [Stop], most: usize) {
 }
 
 /// The routine records that a step can follow, and how many more it may follow.
-struct Routine<'a> {
-    records: Vec<&'a Cue>,
+struct RoutineRecords<'a> {
+    records: Vec<&'a PendingFlight>,
     left: usize,
 }
 
-impl<'a> Routine<'a> {
+impl<'a> RoutineRecords<'a> {
     /// A group's reads are the subject. Writes are only their context, unless the step would have no other flights.
-    fn of(pulses: &'a [Cue], has_flights: bool) -> Self {
-        let records = pulses.iter().filter(|cue| cue.flight.transfer.content != Content::Heartbeat);
-        let (writes, reads): (Vec<_>, Vec<_>) = records.partition(|cue| is_write(&cue.flight));
+    fn of(pulses: &'a [PendingFlight], has_flights: bool) -> Self {
+        let records = pulses.iter().filter(|pending| pending.flight.transfer.content != Content::Heartbeat);
+        let (writes, reads): (Vec<_>, Vec<_>) = records.partition(|pending| is_write(&pending.flight));
         match reads.is_empty() {
             true => Self { records: writes, left: usize::from(!has_flights) },
             false => Self { records: reads, left: MAX_FOLLOWED },
@@ -131,18 +136,20 @@ impl Pacing {
     }
 }
 
-fn schedule(run: &StepRun, stops: &[Stop], pacing: &Pacing, pulses: &[Cue]) -> StepScheduler {
+fn schedule(run: &StepRun, stops: &[Stop], pacing: &Pacing, pulses: &[PendingFlight]) -> StepScheduler {
     let flights = stops.iter().filter(|stop| matches!(stop.reason, Reason::Flights(_))).count();
     let changes = stops.iter().filter(|stop| matches!(stop.reason, Reason::Change)).count();
     let hop_ms = (HOPS_MS / flights as f64).clamp(HOP_MS, LONG_HOP_MS);
     let rest_ms = (REST_MS.1 / changes as f64).min(REST_MS.0);
 
     let mut scheduler = StepScheduler::starting_at(run.starts_at());
-    let mut routine = Routine::of(pulses, flights > 0);
+    let mut routine = RoutineRecords::of(pulses, flights > 0);
     for (index, stop) in stops.iter().enumerate() {
         // A frame on a slow link travels while the clock runs.
         let departure = match &stop.reason {
-            Reason::Flights(cues) => slow_departure(cues).map_or(stop.at, |sent_at| sent_at.max(scheduler.now())),
+            Reason::Flights(pending_flights) => {
+                slow_departure(pending_flights).map_or(stop.at, |sent_at| sent_at.max(scheduler.now()))
+            }
             _ => stop.at,
         };
         scheduler.run(departure, pacing, &mut routine);
@@ -161,7 +168,7 @@ fn schedule(run: &StepRun, stops: &[Stop], pacing: &Pacing, pulses: &[Cue]) -> S
                 scheduler.slides.extend(slides.iter().map(|slide| (span.clone(), slide.clone())));
                 scheduler.stand(SLIDE_MS);
             }
-            Reason::Flights(cues) => scheduler.fly(cues, hop_ms),
+            Reason::Flights(pending_flights) => scheduler.fly(pending_flights, hop_ms),
             Reason::Callout => {
                 scheduler.stand(
                     scheduler
@@ -185,10 +192,10 @@ fn schedule(run: &StepRun, stops: &[Stop], pacing: &Pacing, pulses: &[Cue]) -> S
     scheduler
 }
 
-/// Returns when the last of `cues` was sent, if they have been on their wires for longer than a rest since.
-fn slow_departure(cues: &[Cue]) -> Option<Time> {
-    let Cue { at, flight, .. } = &cues[0];
-    let sent_at = cues.iter().map(|cue| cue.flight.transfer.sent_at).max()?;
+/// Returns when the last of `pending_flights` was sent, if they have been on their wires for longer than a rest since.
+fn slow_departure(pending_flights: &[PendingFlight]) -> Option<Time> {
+    let PendingFlight { at, flight, .. } = &pending_flights[0];
+    let sent_at = pending_flights.iter().map(|pending| pending.flight.transfer.sent_at).max()?;
     (*at < flight.transfer.arrives_at && ms_between(sent_at, *at) > REST_MS.0).then_some(sent_at)
 }
 
@@ -225,7 +232,7 @@ impl StepScheduler {
     }
 
     /// Lets the clock run until `to`. If nothing is awaited meanwhile, a `routine` record may travel halfway.
-    fn run(&mut self, to: Time, pacing: &Pacing, routine: &mut Routine<'_>) {
+    fn run(&mut self, to: Time, pacing: &Pacing, routine: &mut RoutineRecords<'_>) {
         let from = self.now();
         if to <= from {
             return;
@@ -234,11 +241,11 @@ impl StepScheduler {
 
         let can_follow = routine.left > 0 && pacing.kind(from) == Some(WaitKind::Busy) && ms >= LONG_HOP_MS;
         let second_half = Time(from.0.midpoint(to.0))..to;
-        if let Some(cue) = routine.records.iter().find(|cue| can_follow && second_half.contains(&cue.at)) {
-            let before_ms = ms * ms_between(from, cue.at) / ms_between(from, to);
-            self.schedule.clock.advance(cue.at, before_ms);
+        if let Some(pending) = routine.records.iter().find(|pending| can_follow && second_half.contains(&pending.at)) {
+            let before_ms = ms * ms_between(from, pending.at) / ms_between(from, to);
+            self.schedule.clock.advance(pending.at, before_ms);
             self.fly(
-                &[Cue::at(cue.at, Flight { is_pulse: false, ..cue.flight.clone() })],
+                &[PendingFlight::at(pending.at, Flight { is_pulse: false, ..pending.flight.clone() })],
                 HOP_MS.midpoint(LONG_HOP_MS),
             );
             routine.left -= 1;
@@ -247,8 +254,8 @@ impl StepScheduler {
         self.schedule.clock.advance(to, ms);
     }
 
-    fn fly(&mut self, cues: &[Cue], hop_ms: f64) {
-        let Cue { at, flight, .. } = &cues[0];
+    fn fly(&mut self, pending_flights: &[PendingFlight], hop_ms: f64) {
+        let PendingFlight { at, flight, .. } = &pending_flights[0];
         let ms = match flight.transfer.content {
             Content::Crown => LONG_HOP_MS,
             // Its label must be read.
@@ -259,18 +266,18 @@ impl StepScheduler {
         self.schedule.clock.advance(*at, ms.max(ms_between(self.now(), *at).min(WAIT_MS.0)));
 
         let span = start..self.length();
-        for cue in cues {
-            self.schedule.add_flight(cue.flight.clone(), span.clone());
-            self.reveals.extend(cue.reveals.is_some().then(|| (span.clone(), cue.clone())));
+        for pending in pending_flights {
+            self.schedule.add_flight(pending.flight.clone(), span.clone());
+            self.reveals.extend(pending.reveals.is_some().then(|| (span.clone(), pending.clone())));
         }
     }
 
     /// Adds each pulse whose wire is free, unless an action comes before it has faded.
-    fn add_pulses(&mut self, pulses: Vec<Cue>, run: &StepRun) {
+    fn add_pulses(&mut self, pulses: Vec<PendingFlight>, run: &StepRun) {
         let faults = run.events().filter(|event| event.kind.is_action() || event.kind == EventKind::Stopped);
         let faults: Vec<Time> = faults.map(|event| event.at).collect();
         let mut fading: Vec<(f64, Flight)> = Vec::new();
-        for Cue { at, flight, .. } in pulses {
+        for PendingFlight { at, flight, .. } in pulses {
             let start = self.screen(at);
             let end = start + HOP_MS;
             fading.retain(|(end, _)| *end + REST_MS.0 > start);

@@ -4,7 +4,7 @@ use lab_common::order::Order;
 use lab_picture::activity::{Channel, Content};
 use lab_runtime::machine::Time;
 
-use super::{Cue, samples::Sample};
+use super::{PendingFlight, samples::Sample};
 use crate::step::picture::{Body, Picture, Row};
 
 /// Events that are this close in the cluster's time are seen as one.
@@ -22,7 +22,7 @@ pub(super) enum Reason {
     Change,
     Slides(Vec<PinSlide>),
     /// These flights are on their wires at the same time.
-    Flights(Vec<Cue>),
+    Flights(Vec<PendingFlight>),
     Callout,
 }
 
@@ -35,7 +35,7 @@ pub(super) struct PinSlide {
     pub columns: i64,
 }
 
-pub(super) fn list(samples: &[Sample], cues: Vec<Cue>) -> Vec<Stop> {
+pub(super) fn list(samples: &[Sample], pending_flights: Vec<PendingFlight>) -> Vec<Stop> {
     let is_calm = |row: &usize| match samples[0].picture.rows[*row].body {
         Body::Shelf(_) => {
             samples.chunk_by(|a, b| a.picture.rows[*row].body == b.picture.rows[*row].body).count() <= MAX_SHELF_CHANGES
@@ -58,7 +58,9 @@ pub(super) fn list(samples: &[Sample], cues: Vec<Cue>) -> Vec<Stop> {
         let slides = slides(&before.picture, after);
         stops.extend((!slides.is_empty()).then_some(Stop { at: after.at, reason: Reason::Slides(slides) }));
     }
-    stops.extend(cues.into_iter().map(|cue| Stop { at: cue.at, reason: Reason::Flights(vec![cue]) }));
+    stops.extend(
+        pending_flights.into_iter().map(|pending| Stop { at: pending.at, reason: Reason::Flights(vec![pending]) }),
+    );
     stops.order_by_key(|stop| stop.at);
 
     let notes = samples[0].picture.rows.iter().flat_map(|row| &row.notes).filter(|note| note.number.is_some());
@@ -73,7 +75,7 @@ pub(super) fn list(samples: &[Sample], cues: Vec<Cue>) -> Vec<Stop> {
 fn add_callout(stops: &mut Vec<Stop>, at: Time) {
     let is_effect = |stop: &&Stop| match &stop.reason {
         _ if stop.at.ms_since(at) > TOGETHER_MS => false,
-        Reason::Flights(cues) => cues[0].flight.transfer.content == Content::Partition,
+        Reason::Flights(pending_flights) => pending_flights[0].flight.transfer.content == Content::Partition,
         _ => true,
     };
     let first = stops.partition_point(|stop| stop.at <= at);
@@ -99,14 +101,14 @@ fn join_flights(stops: Vec<Stop>) -> Vec<Stop> {
     joined
 }
 
-fn goes_with(group: &[Cue], next: &Cue) -> bool {
-    let Cue { at, flight: first, .. } = &group[0];
+fn goes_with(group: &[PendingFlight], next: &PendingFlight) -> bool {
+    let PendingFlight { at, flight: first, .. } = &group[0];
     let transfer = &next.flight.transfer;
     let is_on_wire = next.at == *at || transfer.sent_at <= *at && next.at.ms_since(*at) <= TOGETHER_MS;
     // Two labels that meet on one wire could not be read, and a row draws one hop at a time.
-    let is_opposite = group.iter().any(|cue| cue.flight.to == next.flight.from);
+    let is_opposite = group.iter().any(|pending| pending.flight.to == next.flight.from);
     let is_label = next.flight.is_within_row() && matches!(transfer.content, Content::Message { .. });
-    let is_covered = is_label && group.iter().any(|cue| cue.flight.from == next.flight.from);
+    let is_covered = is_label && group.iter().any(|pending| pending.flight.from == next.flight.from);
     is_on_wire
         && !is_opposite
         && !is_covered
@@ -130,7 +132,7 @@ fn slides(before: &Picture, after: &Sample) -> Vec<PinSlide> {
 
 /// Returns the words of `row` without its figures, because a counter that runs does not end a wait.
 fn outline(row: &Row) -> String {
-    let mut text = row.party.to_string() + &row.marks().concat();
+    let mut text = row.participant.to_string() + &row.marks().concat();
     text.retain(char::is_alphabetic);
     text
 }

@@ -1,4 +1,4 @@
-//! The flights in the row `system`. Each runs between an actor and a station, on the wire that joins them.
+//! The flights in the row `system`. Each runs between an actor and a data store, on the wire that joins them.
 
 use std::ops::RangeInclusive;
 
@@ -13,7 +13,7 @@ use lab_picture::{
 use lab_runtime::trace::{EventKind, GroupEvent, MessageChange, PipelineEvent, RecordPreview, ShareOutcome};
 
 use super::{
-    Cue,
+    PendingFlight,
     ends::{Context, tile_of},
     records::carrying,
     trace::Entry,
@@ -24,28 +24,28 @@ use crate::step::{
 };
 
 /// One event, with the system as it is drawn afterwards.
-struct Occasion<'a> {
+struct EventInSystem<'a> {
     cx: &'a Context<'a>,
     entry: &'a Entry<'a>,
     system: &'a System,
 }
 
 impl Context<'_> {
-    pub(super) fn add_system(&self, entry: &Entry<'_>, cues: &mut Vec<Cue>) {
+    pub(super) fn add_system(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         for row in &self.after(entry.event.at).picture.rows {
             let Body::System(system) = &row.body else { continue };
-            let occasion = Occasion { cx: self, entry, system };
+            let in_system = EventInSystem { cx: self, entry, system };
             let own = match &entry.event.kind {
-                EventKind::Group(change) => occasion.share_group(change),
-                EventKind::Pipeline(change) => occasion.external(change).map(|cue| vec![cue]),
-                kind => occasion.log(kind).or_else(|| occasion.dead_letter(kind)).map(|cue| vec![cue]),
+                EventKind::Group(change) => in_system.share_group(change),
+                EventKind::Pipeline(change) => in_system.external(change).map(|pending| vec![pending]),
+                kind => in_system.log(kind).or_else(|| in_system.dead_letter(kind)).map(|pending| vec![pending]),
             };
-            cues.extend(own.into_iter().flatten());
+            pending_flights.extend(own.into_iter().flatten());
         }
     }
 }
 
-impl Occasion<'_> {
+impl EventInSystem<'_> {
     fn actor(&self, client: NodeId) -> Option<&str> {
         self.system.actor_of(client).map(|actor| actor.name.as_str())
     }
@@ -61,14 +61,14 @@ impl Occasion<'_> {
         Some(Flight::new(transfer, from, to))
     }
 
-    /// Returns the cue of a transfer that takes effect with the event.
-    fn arrival(&self, transfer: Transfer, from: &str, to: &str) -> Option<Cue> {
-        Some(Cue::before(self.entry.event.at, self.flight(transfer, from, to)?))
+    /// Returns the pending flight of a transfer that takes effect with the event.
+    fn arrival(&self, transfer: Transfer, from: &str, to: &str) -> Option<PendingFlight> {
+        Some(PendingFlight::before(self.entry.event.at, self.flight(transfer, from, to)?))
     }
 
-    /// Returns the cue of a record that the event hands out.
-    fn departure(&self, tile: Tile, from: &str, to: &str) -> Option<Cue> {
-        Some(Cue::at(self.entry.event.at, self.flight(self.handover(tile), from, to)?))
+    /// Returns the pending flight of a record that the event hands out.
+    fn departure(&self, tile: Tile, from: &str, to: &str) -> Option<PendingFlight> {
+        Some(PendingFlight::at(self.entry.event.at, self.flight(self.handover(tile), from, to)?))
     }
 
     fn handover(&self, tile: Tile) -> Transfer {
@@ -76,13 +76,13 @@ impl Occasion<'_> {
     }
 
     /// Returns the request that has caused the event, as an acknowledgement of the record at `offset`.
-    fn acknowledgement(&self, content: Content, offset: i64, station: &str) -> Option<Cue> {
+    fn acknowledgement(&self, content: Content, offset: i64, data_store: &str) -> Option<PendingFlight> {
         let request = self.entry.received.clone()?;
         let actor = self.actor(request.sender)?;
         self.arrival(
             Transfer { channel: Channel::Commit, content, offsets: offset..offset + 1, ..request },
             actor,
-            station,
+            data_store,
         )
     }
 
@@ -92,16 +92,18 @@ impl Occasion<'_> {
         tiles.filter(|tile| tile.kind != TileKind::Marker).take(MAX_COLUMNS as usize).collect()
     }
 
-    fn log(&self, kind: &EventKind) -> Option<Cue> {
+    fn log(&self, kind: &EventKind) -> Option<PendingFlight> {
         let frame = self.entry.received.as_ref()?;
         let partition = kind.partition()?;
-        let station = partition.to_string();
+        let data_store = partition.to_string();
         let (tiles, from, to) = match *kind {
-            EventKind::Appended { base_offset, last_offset, .. } if frame.channel == Channel::Write => {
-                (self.tiles(partition, frame.receiver, base_offset..=last_offset), self.actor(frame.sender)?, &*station)
-            }
+            EventKind::Appended { base_offset, last_offset, .. } if frame.channel == Channel::Write => (
+                self.tiles(partition, frame.receiver, base_offset..=last_offset),
+                self.actor(frame.sender)?,
+                &*data_store,
+            ),
             EventKind::RecordsRead { from, to, .. } if !self.is_reading_back() && !self.is_share_consumer() => {
-                (self.tiles(partition, frame.sender, from..=to), &*station, self.actor(frame.receiver)?)
+                (self.tiles(partition, frame.sender, from..=to), &*data_store, self.actor(frame.receiver)?)
             }
             _ => return None,
         };
@@ -125,7 +127,7 @@ impl Occasion<'_> {
     }
 
     /// Returns the record that a leader appends to a share group's dead-letter topic (KIP-1191).
-    fn dead_letter(&self, kind: &EventKind) -> Option<Cue> {
+    fn dead_letter(&self, kind: &EventKind) -> Option<PendingFlight> {
         let EventKind::Appended { partition: topic, base_offset, as_leader: true, .. } = kind else { return None };
         self.cx.entries.iter().find_map(|later| match &later.event.kind {
             EventKind::Group(GroupEvent::DeadLettered { partition, first, to, offset, .. })
@@ -139,7 +141,7 @@ impl Occasion<'_> {
     }
 
     /// Returns the records that a leader locks for a member, or a member's acknowledgement (KIP-932).
-    fn share_group(&self, change: &GroupEvent) -> Option<Vec<Cue>> {
+    fn share_group(&self, change: &GroupEvent) -> Option<Vec<PendingFlight>> {
         let leader = self.entry.event.node;
         match change {
             GroupEvent::Acquired { records, .. } => {
@@ -162,16 +164,16 @@ impl Occasion<'_> {
     }
 
     /// Returns a row or a message on its way to or from a system outside Kafka.
-    fn external(&self, change: &PipelineEvent) -> Option<Cue> {
+    fn external(&self, change: &PipelineEvent) -> Option<PendingFlight> {
         let frame = self.entry.received.as_ref();
         let tile = |key: &String, value: &String| {
             tile_of(&RecordPreview { key: Some(key.clone()), value: Some(value.clone()) })
         };
         let call = |tile| Some(Transfer { channel: Channel::External, ..carrying(frame?, tile) });
         match change {
-            PipelineEvent::Inserted { table: station, key, value, .. }
-            | PipelineEvent::Queued { queue: station, key, value, change: MessageChange::Published, .. } => {
-                self.arrival(call(tile(key, value))?, self.actor(frame?.sender)?, station)
+            PipelineEvent::Inserted { table: data_store, key, value, .. }
+            | PipelineEvent::Queued { queue: data_store, key, value, change: MessageChange::Published, .. } => {
+                self.arrival(call(tile(key, value))?, self.actor(frame?.sender)?, data_store)
             }
             PipelineEvent::RowRead { table, record } => {
                 self.arrival(call(tile_of(record))?, table, self.actor(self.entry.event.node)?)

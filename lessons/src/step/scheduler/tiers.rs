@@ -6,7 +6,7 @@ use lab_picture::{
     frame::Flight,
     place::{Place, Spot},
     system::ROW,
-    tiers::{COORDINATOR, REGISTRY, Supply, Tiers},
+    tiers::{COORDINATOR, REGISTRY, RecordSource, Tiers},
 };
 use lab_runtime::{
     trace::{EventKind, FrameDetail, FrameFacts, PipelineEvent, RecordPreview},
@@ -14,7 +14,7 @@ use lab_runtime::{
 };
 
 use super::{
-    Cue,
+    PendingFlight,
     ends::{Context, tile_of},
     records::carrying,
     trace::Entry,
@@ -25,7 +25,7 @@ use crate::step::{
 };
 
 /// One event, with the tiers and the cluster as they are afterwards.
-struct Occasion<'a> {
+struct EventInTiers<'a> {
     cx: &'a Context<'a>,
     entry: &'a Entry<'a>,
     tiers: &'a Tiers,
@@ -33,25 +33,25 @@ struct Occasion<'a> {
 }
 
 impl Context<'_> {
-    pub(super) fn add_tiers(&self, entry: &Entry<'_>, cues: &mut Vec<Cue>) {
+    pub(super) fn add_tiers(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let sample = self.after(entry.event.at);
         for row in &sample.picture.rows {
             let Body::Tiers(tiers) = &row.body else { continue };
-            let occasion = Occasion { cx: self, entry, tiers, view: &sample.view };
+            let in_tiers = EventInTiers { cx: self, entry, tiers, view: &sample.view };
             match &entry.event.kind {
-                EventKind::Sent(frame) => cues.extend(occasion.message(frame)),
-                EventKind::RecordProcessed { .. } => cues.extend(occasion.call()),
-                EventKind::BatchAcked { .. } => cues.extend(occasion.acknowledgement()),
-                kind => cues.extend(occasion.records(kind).into_iter().flatten()),
+                EventKind::Sent(frame) => pending_flights.extend(in_tiers.message(frame)),
+                EventKind::RecordProcessed { .. } => pending_flights.extend(in_tiers.call()),
+                EventKind::BatchAcked { .. } => pending_flights.extend(in_tiers.acknowledgement()),
+                kind => pending_flights.extend(in_tiers.records(kind).into_iter().flatten()),
             }
         }
     }
 }
 
-impl Occasion<'_> {
+impl EventInTiers<'_> {
     fn actor(&self, client: NodeId) -> Option<&str> {
         let mut actors = self.tiers.actors();
-        actors.find(|it| places::process(self.view, &it.party.part) == Some(client)).map(|it| it.name.as_str())
+        actors.find(|it| places::process(self.view, &it.participant.part) == Some(client)).map(|it| it.name.as_str())
     }
 
     fn writer(&self, client: NodeId) -> Option<&str> {
@@ -64,20 +64,20 @@ impl Occasion<'_> {
 
     fn callee(&self, client: NodeId) -> Option<&str> {
         let reader = &self.tiers.readers[self.tiers.reader(self.actor(client)?)?];
-        matches!(reader.supply, Supply::Call { .. }).then_some(&reader.name)
+        matches!(reader.record_source, RecordSource::Call { .. }).then_some(&reader.name)
     }
 
     fn topology(&self, client: NodeId) -> Option<&TopologyView> {
         self.view.applications().find(|it| it.consumer.id == client)?.topology.as_deref()
     }
 
-    /// Returns the cue of a transfer that takes effect with the event.
-    fn arrival(&self, transfer: Transfer, from: &str, to: &str) -> Cue {
-        Cue::before(self.entry.event.at, flight(transfer, from, to))
+    /// Returns the pending flight of a transfer that takes effect with the event.
+    fn arrival(&self, transfer: Transfer, from: &str, to: &str) -> PendingFlight {
+        PendingFlight::before(self.entry.event.at, flight(transfer, from, to))
     }
 
     /// Returns the records or the marker that a leader appends, or the records that a consumer receives.
-    fn records(&self, kind: &EventKind) -> Option<Vec<Cue>> {
+    fn records(&self, kind: &EventKind) -> Option<Vec<PendingFlight>> {
         let frame = self.entry.received.as_ref()?;
         let partition = kind.partition()?;
         let log = &self.tiers.logs[self.tiers.log(&partition.to_string())?];
@@ -106,18 +106,18 @@ impl Occasion<'_> {
     }
 
     /// Returns the response of the only log's leader. With several logs, the subject is where records go.
-    fn acknowledgement(&self) -> Option<Cue> {
+    fn acknowledgement(&self) -> Option<PendingFlight> {
         let [log] = &self.tiers.logs[..] else { return None };
         let frame = self.entry.received.as_ref().filter(|frame| frame.channel == Channel::Acknowledge)?;
         self.tiers.log(&frame.partition.as_ref()?.to_string())?;
         let transfer = Transfer { content: Content::message("Ack", Tone::Good), ..frame.clone() };
 
         // At its arrival, it would part the records that several readers receive together.
-        Some(Cue::at(frame.sent_at, flight(transfer, &log.name, self.writer(frame.receiver)?)))
+        Some(PendingFlight::at(frame.sent_at, flight(transfer, &log.name, self.writer(frame.receiver)?)))
     }
 
     /// Returns the direct call that a service has now handled.
-    fn call(&self) -> Option<Cue> {
+    fn call(&self) -> Option<PendingFlight> {
         let event = self.entry.event;
         let callee = self.callee(event.node)?;
         let earlier = self.cx.entries.iter().rev().map(|entry| entry.event).filter(|it| it.at < event.at);
@@ -137,7 +137,7 @@ impl Occasion<'_> {
     }
 
     /// Returns a frame without records: the end of a transaction, a callee's response, or a message about a schema.
-    fn message(&self, frame: &FrameFacts) -> Option<Cue> {
+    fn message(&self, frame: &FrameFacts) -> Option<PendingFlight> {
         let event = self.entry.event;
         let registry = self.tiers.registry.as_ref().map(|_| ExternalKind::SchemaRegistry.id());
         let ends_transaction = self.entry.effects.transfers.iter().any(|it| it.channel == Channel::EndTransaction);
@@ -154,7 +154,7 @@ impl Occasion<'_> {
         };
 
         let transfer = Transfer { content, ..Transfer::of_frame(event.id, event.at, frame) };
-        Some(Cue::at(self.cx.last_on_wire(&transfer), flight(transfer, from, to)))
+        Some(PendingFlight::at(self.cx.last_on_wire(&transfer), flight(transfer, from, to)))
     }
 
     fn decision(&self, producer: NodeId) -> Content {

@@ -12,7 +12,7 @@ use lab_runtime::{
 };
 use lab_sim::sim::timeline;
 
-use super::{Cue, samples::Sample, stops::TOGETHER_MS};
+use super::{PendingFlight, samples::Sample, stops::TOGETHER_MS};
 use crate::step::{
     StepRun,
     picture::{Body, Picture},
@@ -41,7 +41,12 @@ pub(super) enum WaitKind {
 }
 
 /// Returns the waits between the instants `stops`, and the deadlines that deserve a countdown.
-pub(super) fn find(run: &StepRun, samples: &[Sample], stops: &[Time], pulses: &[Cue]) -> (Vec<Wait>, Vec<Deadline>) {
+pub(super) fn find(
+    run: &StepRun,
+    samples: &[Sample],
+    stops: &[Time],
+    pulses: &[PendingFlight],
+) -> (Vec<Wait>, Vec<Deadline>) {
     let mut replay = timeline::beginning_with(run.premise.world.clone(), run.ending.world.actions().to_vec());
     let mut gaps = Vec::new();
     for &[from, to] in stops.array_windows().filter(|[from, to]| to.ms_since(*from) >= SHORTEST_MS) {
@@ -68,11 +73,11 @@ pub(super) fn find(run: &StepRun, samples: &[Sample], stops: &[Time], pulses: &[
         let [first, last] =
             [from.plus_ms(TOGETHER_MS), last_view.at].map(|at| samples.partition_point(|it| it.at <= at) - 1);
         let mut views = samples[first + 1..last + 1].iter().map(|sample| &sample.view).chain([&last_view]);
-        let records = pulses.iter().filter(|cue| cue.flight.transfer.content != Content::Heartbeat);
+        let records = pulses.iter().filter(|pending| pending.flight.transfer.content != Content::Heartbeat);
         let kind = match () {
             () if views.any(|view| !countdowns(&awaited, &ending.picture, view).is_empty()) => WaitKind::Named,
             () if samples[first].picture != samples[last].picture => WaitKind::Busy,
-            () if records.filter(|cue| (from..last_view.at).contains(&cue.at)).count() > 2 => WaitKind::Busy,
+            () if records.filter(|pending| (from..last_view.at).contains(&pending.at)).count() > 2 => WaitKind::Busy,
             () => WaitKind::Idle,
         };
         Wait { from, to, kind }
@@ -115,9 +120,9 @@ fn matters(deadline: &Deadline, ending: &Sample, ends_wait: bool) -> bool {
         |body: &Body| matches!(body, Body::Log(log) if log.pins.iter().any(|pin| pin.part == "committed-offset"));
     let omits_subject = |body: &Body| match body {
         Body::Traffic(traffic) => traffic
-            .stations
+            .endpoints
             .iter()
-            .all(|it| places::process(&ending.view, &it.card.party.part) != Some(deadline.subject)),
+            .all(|it| places::process(&ending.view, &it.card.participant.part) != Some(deadline.subject)),
         _ => false,
     };
     match deadline.kind {

@@ -16,7 +16,7 @@ use lab_diagnosis::{
 };
 use lab_lessons::{
     Lesson,
-    cluster_quiz::{self, Cluster, Finding, Posed, Preferences, Target, Veto},
+    cluster_quiz::{self, Cluster, Finding, PosedQuestion, Preferences, SkipReason, Target},
     quiz::{AnswerOption, Question},
 };
 use lab_runtime::view::ClusterView;
@@ -96,7 +96,7 @@ fn diagnosis(world: &World, view: &ClusterView) -> Diagnosis {
 }
 
 /// Returns what the outcome says about Kafka. A broker's ID says nothing, so it counts by its place in the replica list.
-fn meaning(posed: &Posed, view: &ClusterView) -> String {
+fn meaning(posed: &PosedQuestion, view: &ClusterView) -> String {
     let (Some(Target::Node), Value::Int(id)) = (posed.target, &posed.outcome) else { return posed.outcome.to_string() };
     let about = view.headline().into_iter().find(|it| Some(&it.partition.name) == posed.about.as_ref());
     let place = about.and_then(|it| it.partition.replicas.iter().position(|replica| i64::from(replica.0) == *id));
@@ -111,10 +111,10 @@ impl Tally {
                 counts.confirmed += 1;
                 self.questions.extend((!finding.is_diagnosed).then_some(posed.question));
             }
-            Err(Veto::Overtaken | Veto::TooBusy) => counts.undecided += 1,
-            Err(veto) => {
+            Err(SkipReason::Overtaken | SkipReason::TooBusy) => counts.undecided += 1,
+            Err(skip_reason) => {
                 counts.contradicted += 1;
-                let report = format!("{} on {mode}, cluster {}: {veto}", finding.kind, sample.seed);
+                let report = format!("{} on {mode}, cluster {}: {skip_reason}", finding.kind, sample.seed);
                 println!("{} {report}", if sample.is_settled { "settled:" } else { "unsettled:" });
                 self.failures.extend(sample.is_settled.then_some(report));
             }

@@ -13,7 +13,7 @@ use std::{
 
 use lab_lessons::{
     AnsweredBy, Inline, Lesson, LessonFiles, Line,
-    cluster_quiz::{self, Cluster, History, NAME, Posed, Preferences, Status, Trial, Veto},
+    cluster_quiz::{self, Cluster, History, NAME, PosedQuestion, Preferences, SkipReason, Status, Trial},
     quiz::{AnswerOption, Question},
     read_line,
 };
@@ -57,11 +57,11 @@ fn run(world: &mut World, script: &str) {
     }
 }
 
-fn pose(bank: &Lesson, cluster: Cluster<'_>, seed: u64) -> Result<Posed, String> {
+fn pose(bank: &Lesson, cluster: Cluster<'_>, seed: u64) -> Result<PosedQuestion, String> {
     let mut history = History::default();
     let posed =
         cluster_quiz::next_question(bank, cluster, &Preferences { seed, ..Preferences::default() }, &mut history);
-    posed.ok_or_else(|| format!("{:?}", history.vetoes))
+    posed.ok_or_else(|| format!("{:?}", history.skip_reasons))
 }
 
 /// Checks the form of `question`, and returns its right option.
@@ -87,7 +87,7 @@ fn quiz(bank: &Lesson, cluster: Cluster<'_>, seed: u64, count: u64) -> Vec<Quest
         let preferences = Preferences { seed: seed * count + index, ..Preferences::default() };
         let start = Instant::now();
         let posed = cluster_quiz::next_question(bank, cluster, &preferences, &mut history);
-        println!("{} ms, {:?}", start.elapsed().as_millis(), history.vetoes);
+        println!("{} ms, {:?}", start.elapsed().as_millis(), history.skip_reasons);
 
         let question = posed?.question;
         check(&question);
@@ -193,7 +193,7 @@ fn large_and_busy_clusters_have_questions_and_an_empty_one_has_none() {
 }
 
 #[test]
-fn a_fork_vetoes_a_wrong_rule() {
+fn a_fork_rejects_a_wrong_rule() {
     let mut bank = only(&bank(), "last-readable");
     let world = world("shop", 1, "wait 250ms");
     assert!(pose(&bank, Cluster::Simulated(&world), 1).is_ok());
@@ -202,7 +202,7 @@ fn a_fork_vetoes_a_wrong_rule() {
     assert!(pose(&bank, Cluster::Simulated(&world), 1).is_err());
     for cluster in [Cluster::Simulated(&world), Cluster::Attached(&world.view())] {
         let findings = cluster_quiz::audit(&bank, cluster, &world, &Preferences::default(), &|_| true).unwrap();
-        assert!(matches!(findings[0].result, Err(Veto::Contradicted { .. })));
+        assert!(matches!(findings[0].result, Err(SkipReason::Contradicted { .. })));
     }
 }
 
@@ -267,7 +267,9 @@ fn a_trial_is_decided_unless_another_fault_intervenes() {
             assert!(posed.trial.is_none() && posed.question.reveal.actions.is_empty());
         }
 
-        let Ok(Posed { question, trial: Some(trial), .. }) = pose(&bank, Cluster::Real(&view), 1) else { continue };
+        let Ok(PosedQuestion { question, trial: Some(trial), .. }) = pose(&bank, Cluster::Real(&view), 1) else {
+            continue;
+        };
         assert_eq!(finish(&bank, trial.clone(), &world, ""), Status::Decided(question));
         assert!(matches!(finish(&bank, trial, &world, "wait 1s; try kill 2; try kill 3"), Status::Void(_)));
         trials += 1;

@@ -17,7 +17,7 @@ use lab_diagnosis::{
 };
 use lab_lessons::{
     Lesson, Line,
-    cluster_quiz::{self, Cluster, History, Posed, Preferences, Status, Step, Veto},
+    cluster_quiz::{self, Cluster, History, PosedQuestion, Preferences, SkipReason, Status, Step},
     quiz::{Question, Reveal},
     read_line,
 };
@@ -159,13 +159,13 @@ impl Run {
     }
 
     /// Poses a question as if the cluster were real.
-    fn pose_live(&self, bank: &Lesson, history: &mut History, kind: Option<&str>) -> Option<Posed> {
+    fn pose_live(&self, bank: &Lesson, history: &mut History, kind: Option<&str>) -> Option<PosedQuestion> {
         let preferences = Preferences { kind: kind.map(String::from), ..self.preferences(bank) };
         cluster_quiz::next_question(bank, Cluster::Real(&self.world.view()), &preferences, history)
     }
 
     /// Performs the trial of `posed`, and checks that the cluster confirms its key.
-    fn perform(&mut self, bank: &Lesson, posed: Posed) {
+    fn perform(&mut self, bank: &Lesson, posed: PosedQuestion) {
         let mut trial = posed.trial.unwrap();
         self.act(trial.action()).unwrap();
 
@@ -217,19 +217,22 @@ struct Link {
     elapsed_ms: u128,
 }
 
-/// Poses the questions of all chains, and adds their vetoes and flaws of form to `errors`.
+/// Poses the questions of all chains, and adds their skip reasons and flaws of form to `errors`.
 fn chains(bank: &Lesson, cluster: Cluster<'_>, preferences: &Preferences, errors: &mut Vec<String>) -> Vec<Link> {
     let mut history = History::default();
     let mut links = Vec::new();
     loop {
         let start = Instant::now();
         let posed = cluster_quiz::next_question(bank, cluster, preferences, &mut history);
-        let is_error = |veto: &&String| {
-            veto.contains("in its chain") || veto.starts_with("facts") || history.step().is_some() && posed.is_some()
+        let is_error = |skip_reason: &&String| {
+            skip_reason.contains("in its chain")
+                || skip_reason.starts_with("facts")
+                || history.step().is_some() && posed.is_some()
         };
-        errors.extend(history.vetoes.iter().filter(is_error).cloned());
+        errors.extend(history.skip_reasons.iter().filter(is_error).cloned());
 
-        let (Some(Posed { question, .. }), Some(problem), Some(step)) = (posed, history.problem(), history.step())
+        let (Some(PosedQuestion { question, .. }), Some(problem), Some(step)) =
+            (posed, history.problem(), history.step())
         else {
             return links;
         };
@@ -303,8 +306,8 @@ fn check_moment(bank: &Lesson, run: &Run, moment: &Moment, errors: &mut Vec<Stri
         };
         let is_unconfirmed = |kind: &str| live.iter().any(|it| it.question.name == kind && !is_confirmed(it));
         for finding in cluster_quiz::audit(bank, cluster, &run.world, &preferences, &is_unconfirmed).unwrap() {
-            if let Err(veto @ Veto::Contradicted { .. }) = finding.result {
-                errors.push(format!("on {name}, {}: {veto}", finding.kind));
+            if let Err(skip_reason @ SkipReason::Contradicted { .. }) = finding.result {
+                errors.push(format!("on {name}, {}: {skip_reason}", finding.kind));
             }
         }
     }
@@ -371,7 +374,9 @@ fn a_quiz_ends_instead_of_repeating_itself_and_each_question_can_be_reopened() {
 
     let mut history = History::default();
     let mut kinds = Vec::new();
-    while let Some(Posed { question, .. }) = cluster_quiz::next_question(&bank, cluster, &preferences, &mut history) {
+    while let Some(PosedQuestion { question, .. }) =
+        cluster_quiz::next_question(&bank, cluster, &preferences, &mut history)
+    {
         assert!(!kinds.contains(&question.name), "{} follows {kinds:?}", question.name);
         kinds.push(question.name.clone());
 

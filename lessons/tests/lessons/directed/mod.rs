@@ -14,13 +14,13 @@ use lab_lessons::{
     lesson, step,
     step::{
         Captions, StepRun,
-        picture::{Body, DeedKind, Picture},
+        picture::{Body, Picture, RecordStatusKind},
     },
 };
 
-fn deeds(picture: &Picture, row: usize) -> Vec<(i64, DeedKind)> {
+fn statuses(picture: &Picture, row: usize) -> Vec<(i64, RecordStatusKind)> {
     let Body::Lane(lane) = &picture.rows[row].body else { panic!("row {row} is not a lane") };
-    lane.deeds.iter().map(|deed| (deed.offset, deed.kind)).collect()
+    lane.statuses.iter().map(|status| (status.offset, status.kind)).collect()
 }
 
 /// Returns the files of the lesson `name` with `from` replaced by `to`.
@@ -39,19 +39,19 @@ fn mistakes(files: &LessonFiles) -> String {
 
 #[test]
 fn a_picture_shows_what_each_consumer_did() {
-    use DeedKind::{Again, Busy, Crash, Done, Held, Unknown};
+    use RecordStatusKind::{Again, Busy, Crash, Done, Held, Unknown};
     let lesson = lesson("commit-after").expect("a lesson");
     let mut runs = Vec::new();
     step::runs_up_to(&lesson, 0, &mut runs).expect("the step runs");
     let run = &runs[0];
     let before = run.plan.draw(&lesson, &run.premise.progress, false);
-    assert_eq!(deeds(&before, 1), [(5, Done), (6, Done), (7, Busy), (8, Held), (9, Held)]);
-    assert!(deeds(&before, 2).iter().all(|(_, kind)| *kind == Unknown));
+    assert_eq!(statuses(&before, 1), [(5, Done), (6, Done), (7, Busy), (8, Held), (9, Held)]);
+    assert!(statuses(&before, 2).iter().all(|(_, kind)| *kind == Unknown));
     assert!(!before.to_string().contains("paid twice"), "the result is hidden until it happens");
 
     let after = run.plan.draw(&lesson, &run.ending.progress, true);
-    assert_eq!(deeds(&after, 1), [(5, Done), (6, Done), (7, Crash)]);
-    assert_eq!(deeds(&after, 2), [(5, Again), (6, Again), (7, Done), (8, Done), (9, Done)]);
+    assert_eq!(statuses(&after, 1), [(5, Done), (6, Done), (7, Crash)]);
+    assert_eq!(statuses(&after, 2), [(5, Again), (6, Again), (7, Done), (8, Done), (9, Done)]);
     assert!(after.to_string().contains("3. 2 customers paid twice"), "{after}");
     assert_eq!(run.outcome.holding, ["charged"]);
 }
@@ -311,7 +311,7 @@ fn a_starting_broker_keeps_the_records_that_it_stored_before_a_clean_shutdown() 
     step::runs_up_to(&lesson, 3, &mut runs).expect("the steps run");
 
     let picture = runs[3].plan.draw(&lesson, &runs[3].ending.progress, true);
-    let starting = picture.rows.iter().find(|row| row.party.state == "Starting").expect("a starting broker");
+    let starting = picture.rows.iter().find(|row| row.participant.state == "Starting").expect("a starting broker");
     let Body::Log(log) = &starting.body else { panic!("{picture}") };
     assert!(log.tiles.iter().any(|tile| tile.value == "milk"), "{picture}");
 }

@@ -2,7 +2,7 @@
 
 use lab_lessons::{
     Lesson, LessonFiles,
-    from_session::{Starter, starter},
+    from_session::{StarterFiles, starter},
     step::runs_up_to,
 };
 use lab_runtime::machine::Time;
@@ -15,7 +15,7 @@ fn session(scenario: &str, actions: &[(u64, &str)]) -> Session {
 }
 
 /// Makes the lesson, and checks that it ends in the state that the Sandbox has at that time.
-fn replayed(session: &Session) -> Starter {
+fn replayed(session: &Session) -> StarterFiles {
     let made = starter(session).unwrap_or_else(|why| panic!("{why}\n{}", session.to_link()));
     let files =
         LessonFiles { name: "mine", lesson: made.lesson.clone().leak(), words: made.words.clone().leak(), quiz: "" };
@@ -38,7 +38,7 @@ fn a_failover_is_drawn_and_told() {
         (6_000_123, "kill 1"),
         (20_500_001, "start 1"),
     ];
-    let Starter { lesson, words, skipped } = replayed(&session("sandbox", &actions));
+    let StarterFiles { lesson, words, skipped } = replayed(&session("sandbox", &actions));
 
     assert!(lesson.contains("subject = [\"nodes:controllers,orders-"), "{lesson}");
     assert!(lesson.contains("on = \"nodes/1\", at = \"Killed{node: 1}\""), "{lesson}");

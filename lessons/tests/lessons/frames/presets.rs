@@ -1,4 +1,4 @@
-//! Plays the film of each preset under random faults. `FRAME_SEEDS=FIRST..END` runs other seeds.
+//! Plays the motion of each preset under random faults. `FRAME_SEEDS=FIRST..END` runs other seeds.
 
 use fastrand::Rng;
 use lab_common::id::NodeId;

@@ -7,7 +7,7 @@ use lab_picture::{
     activity::{Channel, Content, History, Transfer, is_drawn},
     frame::{Flight, Frame},
     marks,
-    replica::{self, Standing},
+    replica::{self, ReplicaStanding},
     rows::TileKind,
 };
 use lab_runtime::{
@@ -163,16 +163,16 @@ impl Commitments {
             for (broker, log) in
                 partition.replicas.iter().filter_map(|id| Some((*id, view.replica(*id, &partition.name)?)))
             {
-                let standing = Standing::of(view, headline, broker);
+                let standing = ReplicaStanding::of(view, headline, broker);
                 let is_deposed = log.is_leader
                     && is_running(view, broker)
                     && log.leader_epoch < partition.leader_epoch
                     && partition.leader != broker.0;
                 require(
-                    !is_deposed || matches!(standing, Standing::StaleLeader | Standing::Outgoing),
+                    !is_deposed || matches!(standing, ReplicaStanding::StaleLeader | ReplicaStanding::Outgoing),
                     "a stale leader is not marked",
                 )?;
-                require(standing != Standing::Leader || log.is_leader, "a broker leads without knowing it")?;
+                require(standing != ReplicaStanding::Leader || log.is_leader, "a broker leads without knowing it")?;
 
                 for record in log.tail.iter().rev().take(text::DRAWN_RECORDS as usize) {
                     let id = (record.offset, record.epoch);

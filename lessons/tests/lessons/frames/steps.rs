@@ -10,7 +10,7 @@ use lab_lessons::{
     Lesson, lessons, step,
     step::{
         LinkKind, StepRun, Surroundings,
-        picture::{Body, DeedKind, Picture, TileKind, Tone},
+        picture::{Body, Picture, RecordStatusKind, TileKind, Tone},
         places,
         scheduler::{PREMISE_MS, StepScheduler},
     },
@@ -83,12 +83,12 @@ pub fn play(lesson: &Lesson, run: &StepRun) -> Played {
 fn check_values(picture: &Picture, exact: &Picture) -> Verdict {
     let mut rows = picture.rows.iter().zip(&exact.rows);
     let is_equal = rows.all(|(row, exact)| {
-        row.party == exact.party
+        row.participant == exact.participant
             && match (&row.body, &exact.body) {
                 // These reveal the events of one instant in turn.
                 (Body::Messages(_), _) => true,
                 (Body::Lane(lane), Body::Lane(exact)) if row.id.starts_with("shares:") => {
-                    lane.deeds.iter().all(|it| exact.deeds.contains(it))
+                    lane.statuses.iter().all(|it| exact.statuses.contains(it))
                 }
                 _ => row.marks() == exact.marks(),
             }
@@ -101,7 +101,7 @@ fn check_labels(picture: &Picture) -> Verdict {
     let mut others = picture
         .rows
         .iter()
-        .filter(|row| row.id.starts_with("broker:") && !matches!(row.party.tone, Tone::Leader | Tone::NewLeader));
+        .filter(|row| row.id.starts_with("broker:") && !matches!(row.participant.tone, Tone::Leader | Tone::NewLeader));
     require(others.all(|row| !row.marks().concat().contains("High watermark")), "a follower has the leader's label")
 }
 
@@ -121,20 +121,23 @@ fn check_places(flight: &Flight, picture: &Picture, view: &ClusterView) -> Verdi
             return tiers::check_flight(drawn, flight, view);
         }
 
-        let party = places::parties(row).into_iter().find(|(_, it)| it == place).map_or(&row.party, |(party, _)| party);
+        let participant = places::participants(row)
+            .into_iter()
+            .find(|(_, it)| it == place)
+            .map_or(&row.participant, |(participant, _)| participant);
         // An inbox continues its row's message, and a pin stands for the coordinator.
         let is_stand_in = *spot == Spot::Inbox || transfer.channel == Channel::Commit && !is_start;
         if transfer.sender != transfer.receiver && !is_stand_in {
             require(
-                places::process(view, &party.part).is_none_or(|it| it == process),
+                places::process(view, &participant.part).is_none_or(|it| it == process),
                 "it has another process at its end",
             )?;
         }
 
-        // A declared hop may have no frame, as a call to `send()` has none. Its party must still be able to act.
+        // A declared hop may have no frame, as a call to `send()` has none. Its participant must still be able to act.
         if is_start && transfer.content == Content::Hop && transfer.sender == transfer.receiver {
-            let sender = places::process(view, &party.part);
-            require(sender.is_none_or(|it| rules::is_running(view, it)), "a stopped party sends it")?;
+            let sender = places::process(view, &participant.part);
+            require(sender.is_none_or(|it| rules::is_running(view, it)), "a stopped participant sends it")?;
         }
 
         match (&row.body, spot, &transfer.content) {
@@ -185,7 +188,7 @@ fn records(picture: &Picture) -> Vec<Place> {
                 .map(|it| it.offset)
                 .collect(),
             Body::Lane(lane) => {
-                lane.deeds.iter().filter(|it| it.kind != DeedKind::Unknown).map(|it| it.offset).collect()
+                lane.statuses.iter().filter(|it| it.kind != RecordStatusKind::Unknown).map(|it| it.offset).collect()
             }
             _ => continue,
         };

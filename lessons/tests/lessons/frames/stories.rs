@@ -19,7 +19,7 @@ fn frames_of(name: &str, step: usize) -> Vec<(Picture, Frame)> {
     let lesson = lesson(name).expect("a lesson");
     let mut runs = Vec::new();
     step::runs_up_to(&lesson, step, &mut runs).expect("its steps run");
-    play(&lesson, runs.last().expect("a take")).frames
+    play(&lesson, runs.last().expect("a run")).frames
 }
 
 /// Returns what travels or slides while the clock is held, in order.
@@ -135,12 +135,12 @@ fn an_actor_that_only_the_outcome_involves_appears_after_the_prediction() {
     let lesson = lesson("acks").expect("a lesson");
     let mut runs = Vec::new();
     step::runs_up_to(&lesson, 1, &mut runs).expect("its steps run");
-    let run = runs.last().expect("a take");
+    let run = runs.last().expect("a run");
 
     let has_controller = [(&run.premise, false), (&run.ending, true)].map(|(moment, has_started)| {
         let picture = run.plan.draw(&lesson, &moment.progress, has_started);
         let surroundings = run.plan.surroundings(&lesson, &picture, moment.progress.evidence.view());
-        surroundings.actors.iter().flatten().any(|actor| actor.party.name == "Controller")
+        surroundings.actors.iter().flatten().any(|actor| actor.participant.name == "Controller")
     });
     assert_eq!(has_controller, [false, true]);
 }

@@ -17,7 +17,7 @@ use super::{
     text,
 };
 
-/// Checks that `flight` has a wire, that each actor at its ends takes part in its frame, and that a station has its record.
+/// Checks that `flight` has a wire, that each actor at its ends takes part in its frame, and that a data store has its record.
 pub fn check_flight(system: &System, flight: &Flight) -> Verdict {
     let (index, is_reversed) = system.wire_of(flight).ok_or("it has no wire")?;
     let wire = &system.wires[index];
@@ -30,7 +30,8 @@ pub fn check_flight(system: &System, flight: &Flight) -> Verdict {
         require(is_local || actor == system.actor_of(process), "it has another process at its end")?;
     }
 
-    let origin = system.stations.iter().find(|station| station.name == *from).map(|station| &station.contents);
+    let origin =
+        system.data_stores.iter().find(|data_store| data_store.name == *from).map(|data_store| &data_store.contents);
     let is_there = match (origin, &transfer.content) {
         (Some(Contents::Records(records, _)), Content::Tile(tile)) => {
             records.iter().any(|it| it.tile.offset == tile.offset && it.tile.value == tile.value)
@@ -38,7 +39,7 @@ pub fn check_flight(system: &System, flight: &Flight) -> Verdict {
         (Some(Contents::Rows(table)), Content::Tile(tile)) => table.rows.iter().any(|row| row.value == tile.value),
         _ => true,
     };
-    require(is_there, "its station does not have it")
+    require(is_there, "its data store does not have it")
 }
 
 fn frames_of(name: &str, step: &str) -> Vec<(Rc<System>, Frame)> {
@@ -47,7 +48,7 @@ fn frames_of(name: &str, step: &str) -> Vec<(Rc<System>, Frame)> {
     let mut runs = Vec::new();
     step::runs_up_to(&lesson, step, &mut runs).expect("its steps run");
 
-    let frames = play(&lesson, runs.last().expect("a take")).frames.into_iter();
+    let frames = play(&lesson, runs.last().expect("a run")).frames.into_iter();
     let frames = frames.map(|(picture, frame)| match &picture.rows[0].body {
         Body::System(system) => (system.clone(), frame),
         _ => panic!("{name} draws no system"),
@@ -78,15 +79,15 @@ fn the_relay_carries_a_row_out_of_the_transaction() {
     let frames = frames_of("outbox", "relay");
     assert_eq!(legs(&frames), ["12.50: outbox -> T2", "12.50: T2 -> events-0", "12.50: events-0 -> T3"]);
 
-    let atomic = frames[0].0.stations.iter().filter(|station| station.is_atomic);
-    assert_eq!(Vec::from_iter(atomic.map(|station| &station.name)), ["orders", "outbox"]);
+    let atomic = frames[0].0.data_stores.iter().filter(|data_store| data_store.is_atomic);
+    assert_eq!(Vec::from_iter(atomic.map(|data_store| &data_store.name)), ["orders", "outbox"]);
 }
 
 #[test]
 fn clients_with_one_label_are_one_service_that_owns_its_table() {
     let (system, _) = frames_of("saga", "compensate").pop().expect("a frame");
     assert_eq!(
-        Vec::from_iter(system.actors.iter().map(|it| &it.party.name)),
+        Vec::from_iter(system.actors.iter().map(|it| &it.participant.name)),
         ["Order service", "Payment", "Inventory"]
     );
     assert_says(&system, "Payment. key bob, value rejected: → refunded. charges has ana paid tea, bob refunded");
@@ -120,7 +121,7 @@ fn a_scenario_alone_gives_the_parts_in_the_order_of_the_flow() {
     let view = &world.view();
     let system = System::of(&Source { view, events: &[], labels: &BTreeMap::new(), chosen: &[], planned_writes: &[] });
 
-    let names = Vec::from_iter(system.parties().into_iter().map(|(name, _)| name));
+    let names = Vec::from_iter(system.participants().into_iter().map(|(name, _)| name));
     assert_eq!(names, ["T2", "T1", "index", "users", "changes-0", "positions-0", "bad-0"]);
     let wires = Vec::from_iter(system.wires.iter().map(|wire| format!("{} {}", wire.from, wire.to)));
     assert_eq!(wires, ["users T2", "T2 changes-0", "T2 positions-0", "changes-0 T1", "T1 bad-0"]);

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use lab_picture::{
     activity::{Content, History, is_drawn},
     frame::{Countdown, Flight, Frame, Timer},
-    replica::{self, Standing},
+    replica::{self, ReplicaStanding},
     rows::TileKind,
 };
 use lab_runtime::view::ClusterView;
@@ -52,7 +52,7 @@ pub fn map(view: &ClusterView, history: History<'_>) -> String {
     for headline in view.headline().iter().filter(|it| is_drawn(&it.partition.name)) {
         let name = &headline.partition.name;
         for (broker, log) in view.nodes.iter().filter_map(|node| Some((node, view.replica(node.id, name)?))) {
-            let standing = Standing::of(view, headline, broker.id);
+            let standing = ReplicaStanding::of(view, headline, broker.id);
             write!(text, "{name}@{} {:?} {standing:?} hw {}:", broker.id, broker.process, log.high_watermark).unwrap();
             for offset in (log.log_end_offset - DRAWN_RECORDS).max(0)..log.log_end_offset {
                 let mark = match replica::tile(view, history, headline, log, offset).map(|tile| tile.kind) {

@@ -15,7 +15,7 @@ use lab_picture::{
     frame::Flight,
     place::Spot,
     system::ROW,
-    tiers::{COORDINATOR, REGISTRY, Supply, Tiers},
+    tiers::{COORDINATOR, REGISTRY, RecordSource, Tiers},
 };
 use lab_runtime::view::ClusterView;
 
@@ -31,7 +31,7 @@ pub fn check_flight(tiers: &Tiers, flight: &Flight, view: &ClusterView) -> Verdi
     for (place, process) in [(&flight.from, transfer.sender), (&flight.to, transfer.receiver)] {
         let Some(Spot::Item(name)) = place.spot_in(ROW) else { return Err("it leaves the system".into()) };
         let is_its = match tiers.actors().find(|actor| actor.name == *name) {
-            Some(actor) => places::process(view, &actor.party.part) == Some(process),
+            Some(actor) => places::process(view, &actor.participant.part) == Some(process),
             None if name == REGISTRY => view.externals.iter().any(|it| it.id == process),
             None => (name == COORDINATOR || tiers.log(name).is_some()) && view.node(process).is_some(),
         };
@@ -57,7 +57,7 @@ impl Step {
         let step = lesson.steps.iter().position(|it| it.name == step).expect("a step");
         let mut runs = Vec::new();
         step::runs_up_to(&lesson, step, &mut runs).expect("its steps run");
-        Self { lesson, run: runs.pop().expect("a take") }
+        Self { lesson, run: runs.pop().expect("a run") }
     }
 
     fn opening(&self) -> Rc<Tiers> {
@@ -88,8 +88,8 @@ fn tiers(picture: &Picture) -> Rc<Tiers> {
     tiers.clone()
 }
 
-fn supplies(tiers: &Tiers) -> Vec<Supply> {
-    tiers.readers.iter().map(|reader| reader.supply).collect()
+fn supplies(tiers: &Tiers) -> Vec<RecordSource> {
+    tiers.readers.iter().map(|reader| reader.record_source).collect()
 }
 
 #[test]
@@ -98,15 +98,15 @@ fn a_caller_waits_for_each_response_and_is_stuck_at_a_crashed_service() {
     assert_eq!(legs[..5], ["soup: T1 -> T4", "OK: T4 -> T1", "soup: T1 -> T5", "OK: T5 -> T1", "soup: T1 -> T6"]);
 
     let ending = Step::of("what-is-kafka", "outage").ending();
-    assert_eq!(ending.writer.party.state, "3 orders stuck");
-    assert_eq!(supplies(&ending), [0, 1, 2].map(|turn| Supply::Call { turn, is_failing: turn == 1 }));
+    assert_eq!(ending.writer.participant.state, "3 orders stuck");
+    assert_eq!(supplies(&ending), [0, 1, 2].map(|turn| RecordSource::Call { turn, is_failing: turn == 1 }));
     assert_eq!(Vec::from_iter(ending.readers.iter().map(|it| it.brief.as_str())), ["2 charged", "Crashed", "1 sent"]);
 }
 
 #[test]
 fn an_order_is_acknowledged_and_then_read_by_all_consumers_together() {
     let step = Step::of("what-is-kafka", "kafka");
-    assert_eq!(supplies(&step.opening()), [Supply::Position(0); 3]);
+    assert_eq!(supplies(&step.opening()), [RecordSource::Position(0); 3]);
 
     let reads = "soup: events-0 -> T4, soup: events-0 -> T5, soup: events-0 -> T6";
     assert_eq!(step.legs()[..3], ["soup: T1 -> events-0", "Ack: events-0 -> T1", reads]);
@@ -121,11 +121,14 @@ fn an_order_is_acknowledged_and_then_read_by_all_consumers_together() {
 
 #[test]
 fn the_question_where_a_consumer_continues_hides_its_position() {
-    assert_eq!(supplies(&Step::of("what-is-kafka", "decoupled").ending()), [5, 2, 5].map(Supply::Position));
+    assert_eq!(supplies(&Step::of("what-is-kafka", "decoupled").ending()), [5, 2, 5].map(RecordSource::Position));
 
     let step = Step::of("what-is-kafka", "stored");
-    assert_eq!(supplies(&step.opening()), [Supply::None, Supply::Position(5), Supply::None, Supply::Position(5)]);
-    assert_eq!(supplies(&step.ending()), [Supply::Position(5); 4]);
+    assert_eq!(
+        supplies(&step.opening()),
+        [RecordSource::None, RecordSource::Position(5), RecordSource::None, RecordSource::Position(5)]
+    );
+    assert_eq!(supplies(&step.ending()), [RecordSource::Position(5); 4]);
 }
 
 #[test]

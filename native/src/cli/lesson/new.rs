@@ -7,7 +7,7 @@ use std::{
 };
 
 use lab_common::printable::printable;
-use lab_lessons::from_session::{self, Starter};
+use lab_lessons::from_session::{self, StarterFiles};
 use lab_sim::sim::{Session, timeline::Timeline, unescape};
 
 use crate::{
@@ -57,7 +57,7 @@ fn from_link(link: &str) -> Outcome<[String; 2]> {
         let next = "Press Share in the Sandbox, and put the whole link in single quotes.";
         Failure::new(format!("--from is not a shared session: {why}")).next(next).escaped()
     })?;
-    let Starter { lesson, words, skipped } = from_session::starter(&session).map_err(|why| {
+    let StarterFiles { lesson, words, skipped } = from_session::starter(&session).map_err(|why| {
         let next = "In the Sandbox, repeat only the actions that you want to teach, and share that run.";
         Failure::new(format!("the session cannot become a lesson: {why}")).next(next).escaped()
     })?;

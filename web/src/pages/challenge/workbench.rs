@@ -216,7 +216,7 @@ impl Page<'_> {
     }
 
     /// Returns where to go after a pass: along the learner's path, or else to the next challenge.
-    fn onward(&self) -> Link {
+    fn next_link(&self) -> Link {
         let following = listings().iter().skip_while(|it| it.name != self.content.challenge.name).nth(1);
         let following = following.map(|it| (format!("Next challenge: {}", it.title), it.address()));
         self.next.clone().or(following).unwrap_or_else(|| ("All challenges".into(), "#challenges".into()))
@@ -226,8 +226,8 @@ impl Page<'_> {
         let seed = self.seed;
         let has_passed =
             self.outcome.as_ref().is_some_and(|it| it.report.complete && it.report.verdict == Verdict::Passed);
-        let onward = (has_passed && !*self.is_edited).then(|| self.onward());
-        let is_done = onward.is_some();
+        let next_link = (has_passed && !*self.is_edited).then(|| self.next_link());
+        let is_done = next_link.is_some();
         let (glyph, label, onclick) = match self.runner.status {
             Status::Running(_) => ("stop", "Stop", self.runner.stop.reform(|_| ())),
             _ => ("play", "Run", self.run().reform(move |_| seed)),
@@ -235,7 +235,7 @@ impl Page<'_> {
         html! {
             <div class="ch-actions">
                 { self.reports.error() }
-                if let Some((label, href)) = onward { <a class="ui-button is-primary ch-onward" {href}><span>{ label }</span><Glyph name="arrow" /></a> }
+                if let Some((label, href)) = next_link { <a class="ui-button is-primary ch-onward" {href}><span>{ label }</span><Glyph name="arrow" /></a> }
                 if self.has_editor() {
                     <button class={if is_done { "ui-quiet" } else { "ui-button is-primary" }} title="Ctrl+Enter runs the code" {onclick}>
                         <Glyph name={glyph} />{ label }

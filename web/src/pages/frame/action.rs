@@ -14,7 +14,7 @@ use crate::{
     state::{
         context::use_lab,
         lab::{ActiveQuestion, CourseView, Lab, StepPhase, Verdict},
-        path::{self, Onward},
+        path::{self, NextLink},
         saved::{SavedPosition, SavedProgress},
     },
     views::widgets::markdown::formatted,
@@ -46,7 +46,7 @@ enum Primary {
     Undo,
     Replay,
     /// Opens what follows the lesson.
-    Go(Onward),
+    Go(NextLink),
     Restart,
     /// The primary button is disabled, and shows this label. Used while the lesson waits for the learner's action, or
     /// for a live cluster to reach the expected state.
@@ -115,7 +115,7 @@ impl Primary {
             Self::Watch => html! { <><Glyph name="play" />{ "Continue" }</> },
             Self::Undo => html! { <><Glyph name="replay" />{ "Undo this move" }</> },
             Self::Replay => html! { <><Glyph name="replay" />{ "Try the step again" }</> },
-            Self::Go(onward) => html! { <>{ onward.button }<Glyph name="arrow" /></> },
+            Self::Go(next_link) => html! { <>{ next_link.button }<Glyph name="arrow" /></> },
             Self::Restart => html! { <><Glyph name="replay" />{ "Restart the lesson" }</> },
             Self::Wait(label) => html! { { *label } },
         }
@@ -135,7 +135,7 @@ impl Primary {
             Self::LockIn => lab.lock_in(),
             Self::Next => lab.go_to_step(step + 1),
             Self::BackToMyRun => lab.back_to_my_run(),
-            Self::Go(onward) => drop(gloo::utils::window().location().set_hash(&onward.address)),
+            Self::Go(next_link) => drop(gloo::utils::window().location().set_hash(&next_link.address)),
             Self::Restart => restart(lab),
             Self::Watch => lab.play(true),
             Self::Undo => lab.undo_move(),
@@ -208,7 +208,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let primary = Primary::of(props, &lesson, lab.is_live());
     let (line, glyph, class) = match phase {
         // A lesson's title would not fit the button.
-        _ if let Primary::Go(onward) = &primary => (Some(onward.label.clone()), "book", "is-onward"),
+        _ if let Primary::Go(next_link) = &primary => (Some(next_link.label.clone()), "book", "is-onward"),
         _ if verdict == Some(Verdict::Lost) && !is_hinted => (None, "", ""),
         // An offer can complete the step without being the answer that the step asks for.
         StepPhase::Done if course.scene.took_other_offer => (text("result"), "info", ""),

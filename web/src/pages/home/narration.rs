@@ -14,7 +14,7 @@ use yew::prelude::*;
 use super::{
     failover::Failover,
     next_stop, real_code_note,
-    stage::Stage,
+    stage::FailoverPicture,
     steps::{self, catching_up},
 };
 use crate::{
@@ -112,7 +112,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     let toggle = Callback::from(move |_: MouseEvent| lab.toggle());
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let failover = followed.borrow();
-    let stage = Stage {
+    let stage = FailoverPicture {
         view,
         history: scheduler.history(view.at),
         timers: Timers::of(view),
@@ -152,7 +152,12 @@ fn restart_brokers(lab: &Lab) {
 
 /// Renders the main button. It is one element in all phases, so that it keeps the keyboard focus. During the failover
 /// it does nothing, so that a double click cannot leave the page.
-fn main_button(stage: &Stage<'_>, saved: &SavedProgress, onact: &Callback<Action>, node_ref: &NodeRef) -> Html {
+fn main_button(
+    stage: &FailoverPicture<'_>,
+    saved: &SavedProgress,
+    onact: &Callback<Action>,
+    node_ref: &NodeRef,
+) -> Html {
     let (content, onclick) = match Phase::of(stage.failover) {
         Phase::Running => {
             let node = NodeId(stage.partition.leader);

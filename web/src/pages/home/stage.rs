@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::NodeId;
-use lab_lessons::step::picture::{Axis, Body, Log, Party, Picture, Row, Tile, TileKind, Tone};
+use lab_lessons::step::picture::{Axis, Body, Log, Participant, Picture, Row, Tile, TileKind, Tone};
 use lab_picture::{
     activity::{Channel, History},
     frame::Timers,
@@ -29,7 +29,7 @@ const COLUMNS: i64 = 5;
 /// The columns that show records from before the crash. The others fill after the election.
 const EARLIER_COLUMNS: i64 = 3;
 
-pub(super) struct Stage<'a> {
+pub(super) struct FailoverPicture<'a> {
     pub view: &'a ClusterView,
     pub history: History<'a>,
     pub timers: Timers<'a>,
@@ -37,7 +37,7 @@ pub(super) struct Stage<'a> {
     pub failover: Option<&'a Failover>,
 }
 
-impl Stage<'_> {
+impl FailoverPicture<'_> {
     /// Renders the picture. `onact` is called with the action of a broker's own button.
     pub(super) fn draw(&self, snapshot: &Snapshot, revision: u64, onact: &Callback<Action>) -> Html {
         let brokers = self.brokers();
@@ -151,8 +151,8 @@ impl Stage<'_> {
             ..Log::default()
         });
         let id = format!("broker:{broker}");
-        let party = Party { part: id.clone(), name: format!("Broker {broker}"), state: state.into(), tone };
-        Row { id, party, axis: Some(axis), body: Body::Log(log.unwrap_or_default()), notes: Vec::new() }
+        let participant = Participant { part: id.clone(), name: format!("Broker {broker}"), state: state.into(), tone };
+        Row { id, participant, axis: Some(axis), body: Body::Log(log.unwrap_or_default()), notes: Vec::new() }
     }
 
     /// Renders the button that kills or starts a broker.
@@ -229,7 +229,9 @@ impl Stage<'_> {
 fn reserved() -> Picture {
     let axis = Some(Axis { first: 1, subject: 1, end: 1 + COLUMNS });
     let body = Body::Log(Log { end_offset: 2 + COLUMNS, ..Log::default() });
-    Picture { rows: vec![Row { id: String::new(), party: Party::default(), axis, body, notes: Vec::new() }] }
+    Picture {
+        rows: vec![Row { id: String::new(), participant: Participant::default(), axis, body, notes: Vec::new() }],
+    }
 }
 
 /// Returns the line of the rows' grid before the column of `offset`. The name and the folded records come first.

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use super::{
     failover::{Failover, Outcome},
-    stage::Stage,
+    stage::FailoverPicture,
 };
 use crate::{
     base::pace,
@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// Renders the steps of the failover so far, or what the picture shows without one.
-pub(super) fn draw(stage: &Stage<'_>) -> Html {
+pub(super) fn draw(stage: &FailoverPicture<'_>) -> Html {
     let Some(failover) = stage.failover else { return html! { <p>{ without_failover(stage) }</p> } };
 
     let mut others = down(stage);
@@ -34,12 +34,12 @@ pub(super) fn draw(stage: &Stage<'_>) -> Html {
 }
 
 /// Returns a running broker that has not rejoined the ISR yet.
-pub(super) fn catching_up(stage: &Stage<'_>) -> Option<NodeId> {
+pub(super) fn catching_up(stage: &FailoverPicture<'_>) -> Option<NodeId> {
     let mut outside = stage.partition.replicas.iter().copied().filter(|id| !stage.partition.isr.contains(id));
     outside.find(|id| stage.view.node(*id).is_some_and(runs))
 }
 
-fn without_failover(stage: &Stage<'_>) -> String {
+fn without_failover(stage: &FailoverPicture<'_>) -> String {
     let partition = stage.partition;
     let leader = partition.leader;
     if leader < 0 {
@@ -62,7 +62,7 @@ fn without_failover(stage: &Stage<'_>) -> String {
     }
 }
 
-fn all_running(stage: &Stage<'_>) -> String {
+fn all_running(stage: &FailoverPicture<'_>) -> String {
     // The controller rejects a new incarnation while the previous one has a session (KIP-631).
     let mut brokers = model::brokers(stage.view);
     let waiting =
@@ -77,7 +77,7 @@ fn all_running(stage: &Stage<'_>) -> String {
     }
 }
 
-fn election(stage: &Stage<'_>, failover: &Failover) -> &'static str {
+fn election(stage: &FailoverPicture<'_>, failover: &Failover) -> &'static str {
     let leader = NodeId(stage.partition.leader);
     let is_lossless = failover.outcome.is_none_or(|outcome| outcome.lost == 0);
     match failover.election {
@@ -100,6 +100,6 @@ fn ending(outcome: Outcome) -> Html {
 }
 
 /// Returns the brokers that are down. On the home page, only the visitor kills them.
-fn down(stage: &Stage<'_>) -> Vec<NodeId> {
+fn down(stage: &FailoverPicture<'_>) -> Vec<NodeId> {
     model::brokers(stage.view).filter(|(node, _)| node.process == ProcessState::Down).map(|(node, _)| node.id).collect()
 }

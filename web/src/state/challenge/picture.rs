@@ -9,8 +9,8 @@ use lab_grader::report::{Event, EventKind, Lane, Place, RecordRow};
 use lab_lessons::step::{
     picture as drawn,
     picture::{
-        Axis, Body, Count, Deed, DeedKind, Heading, Hop, Jump, Log, Messages, Note, Party, Picture, Pin, Row, Shelf,
-        Tile, TileKind, Tone,
+        Axis, Body, Count, Heading, Hop, Jump, Log, Messages, Note, Participant, Picture, Pin, RecordStatus,
+        RecordStatusKind, Row, Shelf, Tile, TileKind, Tone,
     },
 };
 use lab_runtime::machine::Time;
@@ -80,12 +80,12 @@ fn note(text: String, number: Option<usize>, event: usize, offset: Option<i64>) 
     }
 }
 
-fn party(part: &str, name: String, state: &str, tone: Tone) -> Party {
-    Party { part: part.into(), name, state: state.into(), tone }
+fn participant(part: &str, name: String, state: &str, tone: Tone) -> Participant {
+    Participant { part: part.into(), name, state: state.into(), tone }
 }
 
-fn row(party: Party, axis: Option<Axis>, body: Body) -> Row {
-    Row { id: party.part.clone(), party, axis, body, notes: Vec::new() }
+fn row(participant: Participant, axis: Option<Axis>, body: Body) -> Row {
+    Row { id: participant.part.clone(), participant, axis, body, notes: Vec::new() }
 }
 
 fn short(name: &str) -> String {
@@ -119,9 +119,9 @@ fn exchange(explanation: &Explanation) -> Option<Vec<Row>> {
     if hops.is_empty() {
         return None;
     }
-    let messages = Messages { other: party("broker", "Kafka".into(), "", Tone::Plain), folded: 0, hops };
+    let messages = Messages { other: participant("broker", "Kafka".into(), "", Tone::Plain), folded: 0, hops };
     let mut rows =
-        vec![row(party("program:all", "Your program".into(), "", Tone::Plain), None, Body::Messages(messages))];
+        vec![row(participant("program:all", "Your program".into(), "", Tone::Plain), None, Body::Messages(messages))];
     let (name, kind, records): (_, _, Vec<&RecordRow>) = match explanation.violation {
         Some(violation) => {
             ("Affected", TileKind::Wrong, violation.affected.iter().map(|it| &round.records[*it]).collect())
@@ -134,7 +134,7 @@ fn exchange(explanation: &Explanation) -> Option<Vec<Row>> {
             records.iter().take(COLUMNS - 1).zip(folded as i64..).map(|(it, index)| tile(it, index, kind)).collect();
         let state = format!("{} of {} records", records.len(), round.records.len());
         let shelf = Shelf { folded, tiles };
-        rows.push(row(party("topic", name.into(), &state, Tone::Plain), None, Body::Shelf(shelf)));
+        rows.push(row(participant("topic", name.into(), &state, Tone::Plain), None, Body::Shelf(shelf)));
     }
     Some(rows)
 }
@@ -197,7 +197,7 @@ impl<'a> Window<'a> {
             ..Log::default()
         };
         let name = explanation.place().map(|at| format!("{}-{}", short(&at.topic), at.partition)).unwrap_or_default();
-        row(party("partition", name, "", Tone::Plain), Some(self.axis), Body::Log(log))
+        row(participant("partition", name, "", Tone::Plain), Some(self.axis), Body::Log(log))
     }
 
     /// Returns the first runs and the last one of those that handled a record of the window or took a step.
@@ -248,14 +248,15 @@ impl<'a> Window<'a> {
             _ => None,
         });
         let (state, tone) = ending.unwrap_or((if run.is_restart { "Restarted" } else { "" }, Tone::Plain));
-        let mut deeds: Vec<Deed> =
-            self.records.iter().filter_map(|(offset, record)| self.deed(run, *offset, *record)).collect();
-        let interrupted = deeds.iter_mut().find(|deed| deed.kind == DeedKind::Held).filter(|_| tone == Tone::Down);
-        if let Some(deed) = interrupted {
-            deed.kind = DeedKind::Crash;
-            deed.text = state.into();
+        let mut statuses: Vec<RecordStatus> =
+            self.records.iter().filter_map(|(offset, record)| self.status(run, *offset, *record)).collect();
+        let interrupted =
+            statuses.iter_mut().find(|status| status.kind == RecordStatusKind::Held).filter(|_| tone == Tone::Down);
+        if let Some(status) = interrupted {
+            status.kind = RecordStatusKind::Crash;
+            status.text = state.into();
         }
-        let from = deeds.iter().rfind(|deed| deed.kind != DeedKind::Held).map(|deed| deed.offset);
+        let from = statuses.iter().rfind(|status| status.kind != RecordStatusKind::Held).map(|status| status.offset);
         let resumed = next.filter(|_| ending.is_some()).and_then(|next| {
             self.own(next)
                 .filter(|(_, it)| it.kind == EventKind::Position)
@@ -263,31 +264,42 @@ impl<'a> Window<'a> {
         });
         let jump = from.zip(resumed).map(|(from, to)| Jump { from, to });
         let number = if let Lane::Instance(number) = run.lane { number } else { 0 };
-        let party = party(&format!("run:{}", run.events.start), format!("Instance {number}"), state, tone);
+        let participant = participant(&format!("run:{}", run.events.start), format!("Instance {number}"), state, tone);
         Row {
             notes: self.callout(run).into_iter().collect(),
-            ..row(party, Some(self.axis), Body::Lane(drawn::Lane { deeds, jump }))
+            ..row(participant, Some(self.axis), Body::Lane(drawn::Lane { statuses, jump }))
         }
     }
 
     /// Returns the last thing that `run` did with a record.
-    fn deed(&self, run: &Run, offset: i64, record: usize) -> Option<Deed> {
+    fn status(&self, run: &Run, offset: i64, record: usize) -> Option<RecordStatus> {
         let mut result = None;
         for (index, event) in self.own(run).filter(|(_, event)| event.records.contains(&record)) {
             let is_same = |earlier: &Event| earlier.kind == event.kind && earlier.records.contains(&record);
-            let done = || if self.events()[..index].iter().any(is_same) { DeedKind::Again } else { DeedKind::Done };
+            let done = || {
+                if self.events()[..index].iter().any(is_same) {
+                    RecordStatusKind::Again
+                } else {
+                    RecordStatusKind::Done
+                }
+            };
             result = match event.kind {
-                EventKind::Fetched => result.or(Some((DeedKind::Held, "Fetched"))),
+                EventKind::Fetched => result.or(Some((RecordStatusKind::Held, "Fetched"))),
                 EventKind::Effect => Some((done(), "Posted")),
                 // A second write is no duplicate if the first was aborted, or if the broker discards it.
-                EventKind::Produced => Some((DeedKind::Done, "Written")),
-                EventKind::Aborted => Some((DeedKind::Failed, "Aborted")),
-                EventKind::Rejected => Some((DeedKind::Failed, "Rejected")),
+                EventKind::Produced => Some((RecordStatusKind::Done, "Written")),
+                EventKind::Aborted => Some((RecordStatusKind::Failed, "Aborted")),
+                EventKind::Rejected => Some((RecordStatusKind::Failed, "Rejected")),
                 _ => result,
             };
         }
         let (kind, text) = result?;
-        Some(Deed { offset, key: Some(short(&self.explanation.round.records[record].key)), kind, text: text.into() })
+        Some(RecordStatus {
+            offset,
+            key: Some(short(&self.explanation.round.records[record].key)),
+            kind,
+            text: text.into(),
+        })
     }
 
     /// Returns the callout on the step in which `run` moved its offset in the partition.
@@ -312,8 +324,8 @@ impl<'a> Window<'a> {
             let is_wrong = self.explanation.violation.is_some_and(|violation| violation.affected.contains(record));
             Count { offset: *offset, times: effects.count(), is_wrong }
         };
-        let party = party("endpoint", "Endpoint".into(), "Times received", Tone::Plain);
-        row(party, Some(self.axis), Body::Tally(self.records.iter().map(count).collect()))
+        let participant = participant("endpoint", "Endpoint".into(), "Times received", Tone::Plain);
+        row(participant, Some(self.axis), Body::Tally(self.records.iter().map(count).collect()))
     }
 }
 

@@ -7,7 +7,7 @@ use gloo::timers::callback::Timeout;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{
     Kind,
-    cluster_quiz::{self, Posed, Target},
+    cluster_quiz::{self, PosedQuestion, Target},
     quiz::{AnswerOption, Question},
 };
 
@@ -92,8 +92,8 @@ impl ActiveQuestion {
     }
 
     /// Poses a question of the bank.
-    pub(super) fn generated(backend: &Backend, posed: Posed, origin: Option<Origin>) -> Self {
-        let Posed { question, about, target, lesson, .. } = posed;
+    pub(super) fn generated(backend: &Backend, posed: PosedQuestion, origin: Option<Origin>) -> Self {
+        let PosedQuestion { question, about, target, lesson, .. } = posed;
         let note = Answer { taught_in: lesson, origin, ..blank_note(cluster_quiz::NAME, &question) };
         let group = subject_group(backend, &question.stem);
         let application = subject_application(backend, &question.stem);

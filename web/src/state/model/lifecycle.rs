@@ -27,13 +27,13 @@ const MAX_CAUSE_DEPTH: usize = 4;
 pub fn lifecycle(id: &RecordId, history: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = history.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &history[appended];
-    let mut stations = sent(id, history, appended, event);
-    stations.push(LifecycleStage { what: "appended", event: origin.clone() });
+    let mut stages = sent(id, history, appended, event);
+    stages.push(LifecycleStage { what: "appended", event: origin.clone() });
     let mut fate =
         RecordTracker { id, holders: SortedSet::from([origin.node]), replaced: false, seen: SortedSet::new() };
     let later = history[appended + 1..].iter().filter(|event| event.kind.partition() == Some(&id.partition));
-    stations.extend(later.filter_map(|event| Some(LifecycleStage { what: fate.of(event)?, event: event.clone() })));
-    stations
+    stages.extend(later.filter_map(|event| Some(LifecycleStage { what: fate.of(event)?, event: event.clone() })));
+    stages
 }
 
 /// Whether the event is the leader's append of this record.
@@ -181,8 +181,8 @@ mod tests {
     /// event history `history`. Each stage is (node id, stage name, time).
     fn stages(history: &[Event], offset: i64, epoch: i32) -> Vec<(i32, &'static str, u64)> {
         let id = RecordId { partition: TopicPartition::new("orders", 0), offset, epoch };
-        let stations = lifecycle(&id, history, |id| history.iter().find(|event| event.id == id).cloned());
-        stations.iter().map(|station| (station.event.node.0, station.what, station.event.at.0)).collect()
+        let stages = lifecycle(&id, history, |id| history.iter().find(|event| event.id == id).cloned());
+        stages.iter().map(|stage| (stage.event.node.0, stage.what, stage.event.at.0)).collect()
     }
 
     #[test]

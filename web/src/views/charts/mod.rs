@@ -8,6 +8,8 @@ use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
 use lab_runtime::{machine::Time, trace::Event};
+use plot::ChartFormat;
+use series::{Chart, ChartWindow};
 use yew::prelude::*;
 
 use crate::state::{
@@ -16,8 +18,6 @@ use crate::state::{
     settings::Theme,
     ui::Measure,
 };
-use plot::ChartFormat;
-use series::{Chart, ChartWindow};
 
 /// The number of intervals into which a chart's time range is divided. During playback, a chart is redrawn only once
 /// per interval, instead of in every animation frame.
@@ -132,7 +132,7 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
 pub(crate) fn legend(chart: &Chart) -> Html {
     html! {
         <p class="keys small">{ for chart.lines.iter().map(|line| html! {
-            <span key={line.name.as_str()}><i class={line.ink.class()}></i>{ &line.name }{ " " }<b>{ line.now() }</b>{ chart.baseline_value(line).map(|was| format!(" (was {was})")) }</span>
+            <span key={line.name.as_str()}><i class={line.colour.class()}></i>{ &line.name }{ " " }<b>{ line.now() }</b>{ chart.baseline_value(line).map(|was| format!(" (was {was})")) }</span>
         }) }</p>
     }
 }

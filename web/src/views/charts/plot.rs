@@ -60,16 +60,16 @@ fn paint(chart: &Chart, look: ChartFormat, svg: &mut String) -> Result<(), Box<d
             .draw()?;
     }
     for line in &chart.before {
-        let ink = colour(line.ink.token()).mix(0.5);
-        plot.draw_series(DashedLineSeries::new(stairs(line, to), 3, 3, ink.stroke_width(1)))?;
+        let colour = colour(line.colour.token()).mix(0.5);
+        plot.draw_series(DashedLineSeries::new(stairs(line, to), 3, 3, colour.stroke_width(1)))?;
     }
     for line in &chart.lines {
-        let ink = colour(line.ink.token());
+        let colour = colour(line.colour.token());
         for stretch in stairs(line, to).split(|(_, value)| value.is_nan()).filter(|it| !it.is_empty()) {
             if line.filled {
-                plot.draw_series(AreaSeries::new(stretch.iter().copied(), 0.0, ink.mix(0.18)))?;
+                plot.draw_series(AreaSeries::new(stretch.iter().copied(), 0.0, colour.mix(0.18)))?;
             }
-            plot.draw_series(LineSeries::new(stretch.iter().copied(), ink.stroke_width(2)))?;
+            plot.draw_series(LineSeries::new(stretch.iter().copied(), colour.stroke_width(2)))?;
         }
     }
     area.present()?;

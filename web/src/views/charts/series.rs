@@ -17,14 +17,14 @@ const TABLE_ROWS: usize = 12;
 
 /// The colour of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ink {
+pub enum LineColour {
     Plain,
     Leader,
     Ok,
     Warn,
 }
 
-impl Ink {
+impl LineColour {
     pub fn class(self) -> &'static str {
         match self {
             Self::Plain => "ink-plain",
@@ -50,7 +50,7 @@ impl Ink {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
     pub name: String,
-    pub ink: Ink,
+    pub colour: LineColour,
     pub points: Vec<(f64, f64)>,
     /// Whether the area under the line is filled.
     pub filled: bool,
@@ -84,8 +84,8 @@ pub struct ChartWindow<'a> {
 }
 
 impl ChartWindow<'_> {
-    fn line(&self, name: &'static str, ink: Ink, points: Vec<(f64, f64)>, filled: bool) -> Line {
-        Line { name: name.into(), ink, points: clip(points, self.seconds()), filled }
+    fn line(&self, name: &'static str, colour: LineColour, points: Vec<(f64, f64)>, filled: bool) -> Line {
+        Line { name: name.into(), colour, points: clip(points, self.seconds()), filled }
     }
 
     fn chart(&self, title: String, lines: Vec<Line>, least_top: f64) -> Chart {
@@ -101,8 +101,10 @@ impl ChartWindow<'_> {
 /// show, and `events` must not extend beyond it.
 pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let Readings { end, high, .. } = Readings::of(events, partition);
-    let lines =
-        vec![past.line("log end offset", Ink::Plain, end, false), past.line("high watermark", Ink::Leader, high, true)];
+    let lines = vec![
+        past.line("log end offset", LineColour::Plain, end, false),
+        past.line("high watermark", LineColour::Leader, high, true),
+    ];
     vec![past.chart(format!("Leader's log of {partition}"), lines, 5.0)]
 }
 
@@ -111,10 +113,10 @@ pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWind
 pub fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let mut charts = log(events, partition, past);
     for lag::Lag { group, title, points } in lag::series(events, past) {
-        let chart = past.chart(title, vec![past.line("records", Ink::Warn, points, true)], 5.0);
+        let chart = past.chart(title, vec![past.line("records", LineColour::Warn, points, true)], 5.0);
         charts.push(Chart { measure: Some(Measure::Lag(group)), ..chart });
     }
-    let throughput = past.line("records/s", Ink::Ok, acked(events, past.now), true);
+    let throughput = past.line("records/s", LineColour::Ok, acked(events, past.now), true);
     let chart = past.chart("Acknowledged writes, all topics".into(), vec![throughput], 4.0);
     charts.push(Chart { measure: Some(Measure::WriteRate), ..chart });
     charts.push(isr(events, partition, past));
@@ -136,8 +138,8 @@ fn isr(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> 
     let min = headline.as_ref().map_or(1, |h| h.partition.min_insync_replicas);
     let is_under_min = isr.last().is_some_and(|(_, size)| *size < f64::from(min));
     let lines = vec![
-        past.line("ISR", if is_under_min { Ink::Warn } else { Ink::Ok }, isr, true),
-        past.line("min.insync.replicas", Ink::Plain, vec![(0.0, f64::from(min))], false),
+        past.line("ISR", if is_under_min { LineColour::Warn } else { LineColour::Ok }, isr, true),
+        past.line("min.insync.replicas", LineColour::Plain, vec![(0.0, f64::from(min))], false),
     ];
     past.chart(format!("In-sync replicas of {partition}"), lines, 3.0)
 }
@@ -295,7 +297,6 @@ impl Chart {
 #[cfg(test)]
 mod tests {
     use lab_common::id::{EventId, NodeId};
-
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;

@@ -6,7 +6,7 @@ use lab_picture::{
     marks,
     motion::Stage,
     place::Place,
-    replica::{self, Standing},
+    replica::{self, ReplicaStanding},
     rows::TileKind,
 };
 use lab_runtime::view::{Headline, InTransaction, NodeView, ProcessState, ReplicaView};
@@ -14,7 +14,7 @@ use yew::prelude::*;
 
 use super::{
     Cx,
-    window::{End, Stretch, Window},
+    window::{End, ReplicaWindow, Window},
 };
 use crate::{
     base::{icon::Glyph, pace},
@@ -33,42 +33,42 @@ impl Cx<'_> {
             return html! { <div data-place={Place::Replica(name.clone(), node.id).to_string()} /> };
         }
         let replica = self.view.replica(node.id, name);
-        let standing = Standing::of(self.view, headline, node.id);
+        let standing = ReplicaStanding::of(self.view, headline, node.id);
         let is_elected = self.history.former(name, &Mark::Leader, node.id).is_some();
         let crown = self.frame.slide(name, &Mark::Leader).is_none().then_some("crown");
         let tiles = self.row_of(name).tiles;
         let is_chip = tiles < 3;
         let is_quiet = self.is_replica_quiet(headline, node.id);
         let (class, glyph, word) = match standing {
-            Standing::Elected => ("is-leader", crown, "Elected"),
-            Standing::Outgoing => ("", Some("crown-hollow"), "Outgoing"),
-            Standing::Leader => ("is-leader", crown, if is_elected { "Elected" } else { "Leader" }),
+            ReplicaStanding::Elected => ("is-leader", crown, "Elected"),
+            ReplicaStanding::Outgoing => ("", Some("crown-hollow"), "Outgoing"),
+            ReplicaStanding::Leader => ("is-leader", crown, if is_elected { "Elected" } else { "Leader" }),
             // The broker's own claim is evidence, but that it is stale is the diagnosis.
-            Standing::StaleLeader if self.props.snapshot.hides_diagnosis() => {
+            ReplicaStanding::StaleLeader if self.props.snapshot.hides_diagnosis() => {
                 ("is-bad", Some("crown-hollow"), "Leader")
             }
-            Standing::StaleLeader => {
+            ReplicaStanding::StaleLeader => {
                 ("is-bad is-stale", Some("crown-hollow"), if is_chip { "Stale" } else { "Stale leader" })
             }
-            Standing::InSync => ("", None, "In sync"),
-            Standing::OutOfSync => ("is-bad", Some("alert"), if is_chip { "Out" } else { "Out of sync" }),
-            Standing::Adding => ("is-absent", Some("plus"), "Adding"),
-            Standing::Removing => ("", None, "Leaving"),
-            Standing::Unloaded => ("", None, "Not loaded"),
-            Standing::NoLog => ("is-bad", Some("alert"), "No log"),
+            ReplicaStanding::InSync => ("", None, "In sync"),
+            ReplicaStanding::OutOfSync => ("is-bad", Some("alert"), if is_chip { "Out" } else { "Out of sync" }),
+            ReplicaStanding::Adding => ("is-absent", Some("plus"), "Adding"),
+            ReplicaStanding::Removing => ("", None, "Leaving"),
+            ReplicaStanding::Unloaded => ("", None, "Not loaded"),
+            ReplicaStanding::NoLog => ("is-bad", Some("alert"), "No log"),
         };
 
         let leader = self.view.replica(NodeId(headline.partition.leader), name);
         let timer = self.timers.replica_lag(name, NodeId(headline.partition.leader), node.id);
-        let timer = timer.filter(|_| standing == Standing::InSync && node.process == ProcessState::Alive);
+        let timer = timer.filter(|_| standing == ReplicaStanding::InSync && node.process == ProcessState::Alive);
         let detail = match timer {
             Some(timer) => format!("Lags, {} left", pace::tenths(timer.left_ms)),
 
-            None if is_quiet && standing == Standing::Leader => String::new(),
+            None if is_quiet && standing == ReplicaStanding::Leader => String::new(),
             None => replica.map(|replica| self.detail(headline, standing, replica, leader)).unwrap_or_default(),
         };
 
-        let is_routine = is_quiet && tiles > 0 && standing == Standing::InSync && timer.is_none();
+        let is_routine = is_quiet && tiles > 0 && standing == ReplicaStanding::InSync && timer.is_none();
         let onclick = is_quiet.then(|| self.on_open(name));
         let place = Place::Replica(name.clone(), node.id).to_string();
         html! {
@@ -86,7 +86,7 @@ impl Cx<'_> {
     fn detail(
         &self,
         headline: &Headline,
-        standing: Standing,
+        standing: ReplicaStanding,
         replica: &ReplicaView,
         leader: Option<&ReplicaView>,
     ) -> String {
@@ -95,19 +95,21 @@ impl Cx<'_> {
         let leader_end = leader.map_or(0, |log| log.log_end_offset);
         let behind = leader_end - replica.log_end_offset;
         match standing {
-            Standing::Elected => "Not leading yet".into(),
+            ReplicaStanding::Elected => "Not leading yet".into(),
             // A new leader's high watermark lags until its followers have fetched from it (KIP-207).
-            Standing::Leader if replica.high_watermark < replica::committed_to(self.history, headline, replica) => {
+            ReplicaStanding::Leader
+                if replica.high_watermark < replica::committed_to(self.history, headline, replica) =>
+            {
                 format!("High watermark {}, lagging", replica.high_watermark)
             }
-            Standing::Leader if self.is_calm() && has_transactions(replica) => {
+            ReplicaStanding::Leader if self.is_calm() && has_transactions(replica) => {
                 format!("Last stable offset {}", replica.last_stable_offset)
             }
-            Standing::Leader => format!("High watermark {}", replica.high_watermark),
+            ReplicaStanding::Leader => format!("High watermark {}", replica.high_watermark),
             _ if diverged > 0 && !self.props.snapshot.hides_diagnosis() => {
                 format!("{diverged}{} diverged", if diverged == replica.tail.len() { "+" } else { "" })
             }
-            Standing::OutOfSync | Standing::Adding if behind > 0 => format!("{behind} behind"),
+            ReplicaStanding::OutOfSync | ReplicaStanding::Adding if behind > 0 => format!("{behind} behind"),
             _ => String::new(),
         }
     }
@@ -123,11 +125,11 @@ impl Cx<'_> {
     }
 
     /// Draws a replica's newest records. One that reaches the leader fills the slot at the right, and then all logs scroll.
-    fn newest(&self, headline: &Headline, broker: NodeId, replica: &ReplicaView, standing: Standing) -> Html {
+    fn newest(&self, headline: &Headline, broker: NodeId, replica: &ReplicaView, standing: ReplicaStanding) -> Html {
         let end = replica.log_end_offset;
         let places = self.row_of(&replica.name).tiles as f64;
         let is_quiet = self.is_replica_quiet(headline, broker);
-        let Stretch { left, records, gap, is_gap_shortened, later } =
+        let ReplicaWindow { left, records, gap, is_gap_shortened, later } =
             self.window(headline).stretch(replica.log_start_offset..end);
         let place = |offset: i64| format!("--at:{:.2}", offset as f64 - left);
 
@@ -161,7 +163,7 @@ impl Cx<'_> {
         };
 
         let mut pins = Vec::new();
-        if standing == Standing::Leader && !is_quiet {
+        if standing == ReplicaStanding::Leader && !is_quiet {
             let ReplicaView { high_watermark, last_stable_offset: stable, .. } = *replica;
             let line = self.frame.position(&replica.name, &Mark::Committed, high_watermark);
             pins.push(("is-watermark", "High watermark", high_watermark, line));
@@ -184,7 +186,7 @@ impl Cx<'_> {
         let lacking = |offset: i64| {
             html! { <i class={classes!("mp-gap", (is_gap_shortened && offset == end).then_some("is-shortened"))} style={place(offset)} /> }
         };
-        let unread = self.unread(&replica.name, broker).filter(|_| standing == Standing::Leader);
+        let unread = self.unread(&replica.name, broker).filter(|_| standing == ReplicaStanding::Leader);
         let title = match unread {
             Some(count) => Some(format!("{count} more arrived, and wait behind an unanswered request")),
             None => (later > 0).then(|| format!("Its log ends at offset {end}")),

@@ -3,7 +3,7 @@
 use lab_common::id::NodeId;
 use lab_lessons::step::{
     marks,
-    picture::{Body, Party, Row, Shelf, Tone},
+    picture::{Body, Participant, Row, Shelf, Tone},
 };
 use lab_picture::place::Place;
 use lab_runtime::{
@@ -32,15 +32,15 @@ struct Card {
     /// Its accessible name, which a lesson's label does not change.
     label: String,
     node: Option<NodeId>,
-    party: Party,
+    participant: Participant,
     lines: Vec<Html>,
     buttons: Html,
 }
 
-/// Returns a process's party. If it is not running, its process state replaces `state`.
-pub(super) fn party(part: String, name: String, process: ProcessState, state: (String, Tone)) -> Party {
+/// Returns a process's participant. If it is not running, its process state replaces `state`.
+pub(super) fn participant(part: String, name: String, process: ProcessState, state: (String, Tone)) -> Participant {
     let (state, tone) = marks::process_state(process).map_or(state, |(state, tone)| (state.into(), tone));
-    Party { part, name, state, tone }
+    Participant { part, name, state, tone }
 }
 
 fn texts(lines: Vec<String>) -> Vec<Html> {
@@ -54,13 +54,13 @@ fn capitalized(text: &str) -> String {
 
 impl Cx<'_> {
     fn deck(&self, label: &'static str, mut cards: Vec<Card>, end: Html) -> Html {
-        let card = |Card { label, node, party, lines, buttons }: Card| {
-            let class = classes!("dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
+        let card = |Card { label, node, participant, lines, buttons }: Card| {
+            let class = classes!("dr-card", "dr-part", tone_class(participant.tone), self.emphasis(&participant.part));
             // External clients on different hosts can have the same name.
             let key = node.map_or_else(|| label.clone(), |id| id.to_string());
             html! {
-                <div {key} {class} role="group" aria-label={label.clone()} data-node={node.map(|id| id.to_string())} data-part={party.part.clone()} data-place={node.map(|id| Place::Node(id).to_string())}>
-                    <div class="dr-head"><div data-word={party.part.starts_with("consumer").then_some("consumer")}>{ who(&party) }</div>{ buttons }</div>
+                <div {key} {class} role="group" aria-label={label.clone()} data-node={node.map(|id| id.to_string())} data-part={participant.part.clone()} data-place={node.map(|id| Place::Node(id).to_string())}>
+                    <div class="dr-head"><div data-word={participant.part.starts_with("consumer").then_some("consumer")}>{ who(&participant) }</div>{ buttons }</div>
                     { for lines.into_iter().map(|line| html! { <small>{ line }</small> }) }
                 </div>
             }
@@ -91,7 +91,7 @@ impl Cx<'_> {
             };
             Card {
                 node: Some(consumer.id),
-                party: party(
+                participant: participant(
                     format!("consumer:{}", consumer.name),
                     self.title(&consumer.name, &label),
                     consumer.process,
@@ -155,18 +155,18 @@ impl Cx<'_> {
         let (state, is_fault) = application::state(it);
         let state = it.task_status().map_or_else(|| capitalized(state), str::to_owned);
         let state = (state, if is_fault { Tone::Bad } else { Tone::Plain });
-        let mut party = party(
+        let mut participant = participant(
             format!("application:{}", consumer.name),
             self.title(&consumer.name, &label),
             consumer.process,
             state,
         );
         if !application::has_run(it) {
-            party.state = "Not started".into();
-            party.tone = Tone::Absent;
+            participant.state = "Not started".into();
+            participant.tone = Tone::Absent;
         }
         let buttons = html! { <ProcessButtons node={consumer.id} name={format!("application {}", consumer.name)} process={consumer.process} /> };
-        Card { label, node: Some(consumer.id), party, lines: texts(self.application_details(it)), buttons }
+        Card { label, node: Some(consumer.id), participant, lines: texts(self.application_details(it)), buttons }
     }
 
     /// Returns the lines on an application's processors, counters and errors.
@@ -227,9 +227,16 @@ impl Cx<'_> {
             RemoteStorageFault::None => ("Cut off remote storage", RemoteStorageFault::Cut, Tone::Plain),
             _ => ("Restore remote storage", RemoteStorageFault::None, Tone::Bad),
         };
-        let party = Party { part: "external:remote".into(), name: "Remote storage".into(), state: String::new(), tone };
+        let participant =
+            Participant { part: "external:remote".into(), name: "Remote storage".into(), state: String::new(), tone };
         let buttons = html! { if self.props.controls.can_edit { { self.button(label, "cloud", Action::RemoteStorage { fault }) } } };
-        Card { label: party.name.clone(), node: None, party, lines: texts(tiered::summary(self.view, store)), buttons }
+        Card {
+            label: participant.name.clone(),
+            node: None,
+            participant,
+            lines: texts(tiered::summary(self.view, store)),
+            buttons,
+        }
     }
 
     fn button(&self, label: &'static str, glyph: &'static str, action: Action) -> Html {
@@ -244,7 +251,7 @@ fn external(external: &ExternalView) -> Card {
     let label = capitalized(kind);
     Card {
         node: Some(external.id),
-        party: party(
+        participant: participant(
             format!("external:{kind}"),
             label.clone(),
             external.process,
@@ -257,6 +264,6 @@ fn external(external: &ExternalView) -> Card {
 }
 
 fn shelf(part: String, name: String, state: String, shelf: Shelf) -> (Row, Handle) {
-    let party = Party { part: part.clone(), name, state, tone: Tone::Plain };
-    (Row { id: part, party, axis: None, body: Body::Shelf(shelf), notes: Vec::new() }, Handle::default())
+    let participant = Participant { part: part.clone(), name, state, tone: Tone::Plain };
+    (Row { id: part, participant, axis: None, body: Body::Shelf(shelf), notes: Vec::new() }, Handle::default())
 }

@@ -193,7 +193,7 @@ impl Cx<'_> {
 
     fn column(&self, node: &NodeView, rows: &[&Headline]) -> Html {
         let id = node.id;
-        let party = self.broker_party(node);
+        let participant = self.broker_participant(node);
         let is_folded = |it: &&Headline| {
             it.partition.replicas.contains(&id)
                 && !model::is_internal(&it.partition)
@@ -202,12 +202,12 @@ impl Cx<'_> {
         let folded: Vec<&Headline> = self.headlines.iter().filter(is_folded).collect();
         let late = folded.iter().filter(|it| !it.partition.isr.contains(&id)).count();
 
-        let class = classes!("mp-column", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
+        let class = classes!("mp-column", "dr-part", tone_class(participant.tone), self.emphasis(&participant.part));
         html! {
-            <div key={id.0} {class} role="group" aria-label={party.name.clone()} aria-description={model::broker_description(self.view, node, &self.headlines)}
-                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={party.part.clone()}>
+            <div key={id.0} {class} role="group" aria-label={participant.name.clone()} aria-description={model::broker_description(self.view, node, &self.headlines)}
+                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={participant.part.clone()}>
                 <div class="mp-head" data-place={Place::Node(id).to_string()}>
-                    { self.selectable(id, &party, self.session_ring(id)) }{ buttons(node, "broker") }
+                    { self.selectable(id, &participant, self.session_ring(id)) }{ buttons(node, "broker") }
                 </div>
                 { self.heartbeats(node) }
                 <>{ for rows.iter().map(|row| self.row(&row.partition.name, self.cell(row, node))) }</>

@@ -9,7 +9,7 @@ use lab_lessons::{
     Scene,
     step::{
         marks,
-        picture::{Party, Tone},
+        picture::{Participant, Tone},
     },
 };
 use lab_picture::{activity::Channel, place::Place};
@@ -68,12 +68,13 @@ impl Cx<'_> {
             None => "No members yet".to_owned(),
         };
         let tone = if group.step.is_empty() { Tone::Plain } else { Tone::Bad };
-        let party = Party { part: format!("group:{}", group.id), name: format!("{noun} {}", group.id), state, tone };
+        let participant =
+            Participant { part: format!("group:{}", group.id), name: format!("{noun} {}", group.id), state, tone };
         let class = classes!(
             "dr-part",
             "cl-group",
             self.has_indexes(group).then_some("has-indexes"),
-            self.emphasis(&party.part)
+            self.emphasis(&participant.part)
         );
         let lag = model::group::lag(progress(group)).or(group.lag.filter(|_| group.group_type == GroupType::Share));
 
@@ -81,10 +82,10 @@ impl Cx<'_> {
         let more = self.fold(&mut members, MAX_MEMBERS, "member");
         let partition = group.partitions().find(|it| **it == self.props.partition).or(group.partitions().next());
         let section = html! {
-            <section key={group.id.clone()} {class} data-part={party.part.clone()}>
+            <section key={group.id.clone()} {class} data-part={participant.part.clone()}>
                 <div class="dr-head">
-                    <div class="cl-name" title={party.state.clone()}>
-                        { who(&party) }
+                    <div class="cl-name" title={participant.state.clone()}>
+                        { who(&participant) }
                         if self.can_select() { <button aria-label={format!("Open group {}", group.id)} onclick={self.on_press(Subject::Group(group.id.clone()), Scene::Group, partition)} /> }
                     </div>
                     <b class="cl-lag" data-part="lag" data-word="lag">{ self.charted(Measure::Lag(Some(group.id.clone())), format!("the lag of {}", group.id), format!("lag {}", count(lag)).into()) }</b>
@@ -117,7 +118,7 @@ impl Cx<'_> {
             None => member.epoch.map(|epoch| format!("member epoch {epoch}")).unwrap_or_default(),
         };
         let tone = marks::process_state(member.process).map_or(Tone::Plain, |(_, tone)| tone);
-        let party = Party {
+        let participant = Participant {
             part: format!("consumer:{}", member.name),
             name: self.title(&member.name, &format!("Consumer {}", member.name)),
             state: String::new(),
@@ -129,11 +130,11 @@ impl Cx<'_> {
         // The lab does not control an external client, and an application's buttons are on its own card.
         let own = consumer.filter(|_| !member.is_application);
 
-        let class = classes!("cl-member", "dr-part", tone_class(tone), self.emphasis(&party.part));
+        let class = classes!("cl-member", "dr-part", tone_class(tone), self.emphasis(&participant.part));
         html! {
-            <li key={member.name.clone()} {class} style={order(member.consumer)} aria-label={party.name.clone()} aria-description={member_description(member)}
-                data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)} data-part={party.part.clone()} data-place={Place::Node(member.node).to_string()}>
-                <div class="dr-head"><div class="cl-name">{ session }{ who(&party) }</div>{ own.map(|it| self.consumer_buttons(it)) }</div>
+            <li key={member.name.clone()} {class} style={order(member.consumer)} aria-label={participant.name.clone()} aria-description={member_description(member)}
+                data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)} data-part={participant.part.clone()} data-place={Place::Node(member.node).to_string()}>
+                <div class="dr-head"><div class="cl-name">{ session }{ who(&participant) }</div>{ own.map(|it| self.consumer_buttons(it)) }</div>
                 { self.assignment(group, Some(member.node), &member.shares, MEMBER_LINES - usize::from(!state.is_empty())) }
                 if !state.is_empty() { <small>{ state }</small> }
             </li>
@@ -195,7 +196,7 @@ impl Cx<'_> {
 
     fn former(&self, consumer: &ConsumerView) -> Html {
         let part = format!("consumer:{}", consumer.name);
-        let party = Party {
+        let participant = Participant {
             part: part.clone(),
             name: self.title(&consumer.name, &format!("Consumer {}", consumer.name)),
             state: String::new(),
@@ -204,7 +205,7 @@ impl Cx<'_> {
         html! {
             <div key={consumer.id.0} class={classes!("cl-member", "dr-part", "is-absent", self.emphasis(&part))} style={order(Some(consumer.id))}
                 data-place={Place::Node(consumer.id).to_string()} data-node={consumer.id.to_string()} data-part={part.clone()}>
-                <div class="dr-head">{ who(&party) }{ self.consumer_buttons(consumer) }</div><small>{ "not running" }</small>
+                <div class="dr-head">{ who(&participant) }{ self.consumer_buttons(consumer) }</div><small>{ "not running" }</small>
             </div>
         }
     }

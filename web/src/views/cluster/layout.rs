@@ -40,7 +40,7 @@ const LIST_PX: f64 = 26.0;
 const CARDS_PX: f64 = 84.0;
 
 /// The space of a picture, and what has to fit into it.
-pub(super) struct Demand<'a> {
+pub(super) struct LayoutInput<'a> {
     pub width: f64,
     pub height: f64,
     pub is_narrow: bool,
@@ -95,14 +95,14 @@ impl Row {
 }
 
 impl Layout {
-    pub fn new(demand: &Demand<'_>) -> Self {
+    pub fn new(demand: &LayoutInput<'_>) -> Self {
         let whole = Self::whole(demand);
         let fits = whole.has_sides && whole.is_grid && demand.height >= MIN_HEIGHT_PX;
         if fits || demand.subject.is_none() { whole } else { Self::compact(demand).unwrap_or(whole) }
     }
 
-    fn whole(demand: &Demand<'_>) -> Self {
-        let Demand { width, height, is_narrow, sides_px, brokers, partitions, .. } = *demand;
+    fn whole(demand: &LayoutInput<'_>) -> Self {
+        let LayoutInput { width, height, is_narrow, sides_px, brokers, partitions, .. } = *demand;
         let labels_px = if is_narrow { 0.0 } else { LABELS_PX };
         let column_in = |board_px: f64| (board_px - labels_px) / brokers.max(1) as f64;
         let fits = |board_px: f64| column_in(board_px) >= MIN_COLUMN_PX;
@@ -149,7 +149,7 @@ impl Layout {
     }
 
     /// Returns `None` if not even the replicas of one partition fit side by side.
-    fn compact(demand: &Demand<'_>) -> Option<Self> {
+    fn compact(demand: &LayoutInput<'_>) -> Option<Self> {
         let has_sides = demand.width >= MIN_SLIM_PX;
         let board_px = demand.width - if has_sides { SLIM_SIDES_PX } else { 8.0 };
         let columns = [demand.brokers, demand.replicas]

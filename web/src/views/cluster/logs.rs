@@ -11,11 +11,12 @@ use lab_lessons::{
     step::{
         marks,
         picture::{
-            Axis, Body, Deed, DeedKind, Lane, Log, Party, Picture, Pin, Row, Shelf, Stamp, Tile, TileKind, Tone,
+            Axis, Body, Lane, Log, Participant, Picture, Pin, RecordStatus, RecordStatusKind, Row, Shelf, Stamp, Tile,
+            TileKind, Tone,
         },
     },
 };
-use lab_picture::{activity::Mark, place::Place, replica, replica::Standing};
+use lab_picture::{activity::Mark, place::Place, replica, replica::ReplicaStanding};
 use lab_runtime::{
     trace::EventKind,
     view::{ConsumerView, DeliveryState, Headline, RecordView, ReplicaView},
@@ -103,11 +104,12 @@ impl Cx<'_> {
         let row = |(index, id): (usize, &NodeId)| {
             let node = self.view.node(*id);
             let replica = self.view.replica(*id, &partition.name);
-            let standing = Standing::of(self.view, open, *id);
-            let condition = node.and_then(|node| self.condition(node)).filter(|_| standing != Standing::StaleLeader);
+            let standing = ReplicaStanding::of(self.view, open, *id);
+            let condition =
+                node.and_then(|node| self.condition(node)).filter(|_| standing != ReplicaStanding::StaleLeader);
             let (state, tone) =
                 condition.unwrap_or_else(|| role(open, *id, standing, self.props.snapshot.hides_diagnosis()));
-            let party = Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
+            let participant = Participant { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
             let mut log = self.log(open, Some(*id), replica, axis);
             log.has_flags = leader.map_or(index == 0, |leader| leader == *id);
             if leader.is_none() {
@@ -120,7 +122,9 @@ impl Cx<'_> {
                 node: own.map(|node| node.id),
                 place: Some(format!("{} {}", Place::Replica(partition.name.clone(), *id), Place::Node(*id))),
                 scroll: self.scroll(&partition.name, axis),
-                name: own.map(|node| (party.name.clone(), model::broker_description(self.view, node, &self.headlines))),
+                name: own.map(|node| {
+                    (participant.name.clone(), model::broker_description(self.view, node, &self.headlines))
+                }),
                 buttons: html! {
                     <>
                         { own.map(|node| buttons(node, "broker")) }
@@ -130,7 +134,16 @@ impl Cx<'_> {
                 },
                 records: self.record_buttons(*id, replica, axis),
             };
-            (Row { id: party.part.clone(), party, axis: Some(axis), body: Body::Log(log), notes: Vec::new() }, handle)
+            (
+                Row {
+                    id: participant.part.clone(),
+                    participant,
+                    axis: Some(axis),
+                    body: Body::Log(log),
+                    notes: Vec::new(),
+                },
+                handle,
+            )
         };
         let mut rows: Vec<(Row, Handle)> = brokers.iter().enumerate().map(row).collect();
         rows.extend(self.share_lanes(&partition.name, axis));
@@ -223,7 +236,7 @@ impl Cx<'_> {
                 ..0 => ("No leader".to_owned(), Tone::Bad),
                 _ => (format!("Leader: broker {leader}"), Tone::Plain),
             };
-            let party = Party { part: format!("partition:{name}"), name: name.to_string(), state, tone };
+            let participant = Participant { part: format!("partition:{name}"), name: name.to_string(), state, tone };
             let handle = Handle {
                 place: is_last.then(|| Place::Partition(name.clone()).to_string()),
                 scroll: if axes.len() == 1 { self.scroll(name, *axis) } else { 0.0 },
@@ -233,7 +246,7 @@ impl Cx<'_> {
             (
                 Row {
                     id: format!("{name} {index}"),
-                    party,
+                    participant,
                     axis: Some(*axis),
                     body: Body::Log(log),
                     notes: Vec::new(),
@@ -360,25 +373,25 @@ impl Cx<'_> {
             let share = group.share_partitions.iter().find(|it| it.name == *partition)?;
             let completed =
                 self.lab.history(|history| share.completed(&group.id, history.until(self.view.at), axis.first));
-            let deed = |offset: i64| {
+            let status = |offset: i64| {
                 let (kind, text) =
                     delivery(share.at(offset).or_else(|| completed.iter().find(|it| it.contains(offset)))?);
                 let record = self.leader_log(partition)?.tail.iter().find(|record| record.offset == offset);
-                Some(Deed { offset, key: record.and_then(|record| record.key.clone()), kind, text })
+                Some(RecordStatus { offset, key: record.and_then(|record| record.key.clone()), kind, text })
             };
-            let party = Party {
+            let participant = Participant {
                 part: "in-flight".into(),
                 name: group.id.clone(),
                 state: "Share group".into(),
                 tone: Tone::Plain,
             };
-            let body = Body::Lane(Lane { deeds: (axis.first..axis.end).filter_map(deed).collect(), jump: None });
+            let body = Body::Lane(Lane { statuses: (axis.first..axis.end).filter_map(status).collect(), jump: None });
             let handle = Handle {
                 name: Some((format!("Deliveries of {partition} to {}", group.id), share.description())),
                 ..Handle::default()
             };
             Some((
-                Row { id: format!("{}@{partition}", group.id), party, axis: Some(axis), body, notes: Vec::new() },
+                Row { id: format!("{}@{partition}", group.id), participant, axis: Some(axis), body, notes: Vec::new() },
                 handle,
             ))
         };
@@ -409,31 +422,33 @@ impl Cx<'_> {
 }
 
 /// Returns the role of the replica on a broker that is serving.
-fn role(headline: &Headline, broker: NodeId, standing: Standing, hides_diagnosis: bool) -> (String, Tone) {
+fn role(headline: &Headline, broker: NodeId, standing: ReplicaStanding, hides_diagnosis: bool) -> (String, Tone) {
     let (state, tone) = match standing {
-        Standing::Adding => ("Being added", Tone::Absent),
-        Standing::Unloaded => ("Not loaded", Tone::Plain),
-        Standing::NoLog => ("No log", Tone::Bad),
-        Standing::Elected => ("Elected", Tone::Leader),
-        Standing::Outgoing => ("Outgoing leader", Tone::Plain),
-        Standing::Leader => ("Leader", Tone::Leader),
-        Standing::StaleLeader if hides_diagnosis => ("Leader", Tone::Bad),
-        Standing::StaleLeader => ("Stale leader", Tone::Bad),
-        Standing::Removing => ("Being removed", Tone::Plain),
-        Standing::InSync => ("Follower", Tone::Plain),
-        Standing::OutOfSync if headline.partition.elr.contains(&broker) => ("Out of sync, eligible", Tone::Bad),
-        Standing::OutOfSync => ("Out of sync", Tone::Bad),
+        ReplicaStanding::Adding => ("Being added", Tone::Absent),
+        ReplicaStanding::Unloaded => ("Not loaded", Tone::Plain),
+        ReplicaStanding::NoLog => ("No log", Tone::Bad),
+        ReplicaStanding::Elected => ("Elected", Tone::Leader),
+        ReplicaStanding::Outgoing => ("Outgoing leader", Tone::Plain),
+        ReplicaStanding::Leader => ("Leader", Tone::Leader),
+        ReplicaStanding::StaleLeader if hides_diagnosis => ("Leader", Tone::Bad),
+        ReplicaStanding::StaleLeader => ("Stale leader", Tone::Bad),
+        ReplicaStanding::Removing => ("Being removed", Tone::Plain),
+        ReplicaStanding::InSync => ("Follower", Tone::Plain),
+        ReplicaStanding::OutOfSync if headline.partition.elr.contains(&broker) => ("Out of sync, eligible", Tone::Bad),
+        ReplicaStanding::OutOfSync => ("Out of sync", Tone::Bad),
     };
     (state.into(), tone)
 }
 
-fn delivery(delivery: &Delivery) -> (DeedKind, String) {
+fn delivery(delivery: &Delivery) -> (RecordStatusKind, String) {
     let holder = delivery.lock.as_ref().map_or("Acquired", |lock| &lock.holder);
     match delivery.state {
-        DeliveryState::Available => (DeedKind::Held, "Available".into()),
-        DeliveryState::Acquired if delivery.count > 1 => (DeedKind::Busy, format!("{holder}, try {}", delivery.count)),
-        DeliveryState::Acquired => (DeedKind::Busy, holder.into()),
-        DeliveryState::Acknowledged => (DeedKind::Done, "Done".into()),
-        DeliveryState::Archiving | DeliveryState::Archived => (DeedKind::Failed, "Archived".into()),
+        DeliveryState::Available => (RecordStatusKind::Held, "Available".into()),
+        DeliveryState::Acquired if delivery.count > 1 => {
+            (RecordStatusKind::Busy, format!("{holder}, try {}", delivery.count))
+        }
+        DeliveryState::Acquired => (RecordStatusKind::Busy, holder.into()),
+        DeliveryState::Acknowledged => (RecordStatusKind::Done, "Done".into()),
+        DeliveryState::Archiving | DeliveryState::Archived => (RecordStatusKind::Failed, "Archived".into()),
     }
 }

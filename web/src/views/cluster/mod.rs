@@ -62,7 +62,7 @@ pub(crate) use self::{
 };
 use self::{
     callouts::{Badges, Strip},
-    layout::{CONSUMERS_PX, Demand, Layout, PRODUCERS_PX},
+    layout::{CONSUMERS_PX, Layout, LayoutInput, PRODUCERS_PX},
     sections::{Section, is_map},
     sentence::Sentence,
 };
@@ -228,7 +228,7 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
     let columns = if props.scene.is_none() { brokers.len() } else { 0 };
     let rows = headlines.iter().filter(|it| !model::is_internal(&it.partition) || it.partition.name == props.partition);
     let rack_px = if view.nodes.iter().any(|node| node.rack.is_some()) { 40.0 } else { 0.0 };
-    let layout = Layout::new(&Demand {
+    let layout = Layout::new(&LayoutInput {
         width,
         height: height - rack_px,
         is_narrow,

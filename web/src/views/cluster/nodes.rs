@@ -5,7 +5,7 @@ use lab_picture::{
     activity::Channel,
     marks,
     place::Place,
-    rows::{Chip, Party, Tone},
+    rows::{Chip, Participant, Tone},
 };
 use lab_runtime::view::{DeadlineKind, NodeState, NodeView};
 use yew::prelude::*;
@@ -61,7 +61,7 @@ impl Cx<'_> {
             .filter(|it| !model::is_internal(&it.partition) || it.partition.name == self.props.partition);
         let mut chips: Vec<(&TopicPartition, Chip)> =
             ours.filter_map(|it| Some((&it.partition.name, marks::replica_chip(&it.partition, id)?))).collect();
-        let party = self.broker_party(node);
+        let participant = self.broker_participant(node);
         let is_open = self.props.ui.unfolded || self.props.ui.selection == Selection::Node(id);
         let mut folded = None;
         if is_crowded && !is_open && chips.len() > 1 {
@@ -71,11 +71,11 @@ impl Cx<'_> {
             chips.retain(|(name, _)| subjects.contains(name));
             folded = Some((all - chips.len(), late));
         }
-        let class = classes!("dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
+        let class = classes!("dr-card", "dr-part", tone_class(participant.tone), self.emphasis(&participant.part));
         html! {
-            <div key={id.0} {class} role="group" aria-label={party.name.clone()} aria-description={model::broker_description(self.view, node, &self.headlines)}
-                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={party.part.clone()} data-place={Place::Node(id).to_string()}>
-                <div class="dr-head">{ self.selectable(id, &party, self.session_ring(id)) }{ buttons(node, "broker") }</div>
+            <div key={id.0} {class} role="group" aria-label={participant.name.clone()} aria-description={model::broker_description(self.view, node, &self.headlines)}
+                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={participant.part.clone()} data-place={Place::Node(id).to_string()}>
+                <div class="dr-head">{ self.selectable(id, &participant, self.session_ring(id)) }{ buttons(node, "broker") }</div>
                 <div class="dr-chips">
                     <>{ for chips.iter().map(|(name, chip)| self.replica_chip(id, name, chip)) }</>
                     if let Some((more, late)) = folded { { self.folded(id, more, late) } }
@@ -85,7 +85,7 @@ impl Cx<'_> {
         }
     }
 
-    pub(super) fn broker_party(&self, node: &NodeView) -> Party {
+    pub(super) fn broker_participant(&self, node: &NodeView) -> Participant {
         let id = node.id;
         let ours = || {
             self.headlines
@@ -101,7 +101,7 @@ impl Cx<'_> {
             }
             all => (format!("Leads {leads} of {all}"), Tone::Plain),
         });
-        Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone }
+        Participant { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone }
     }
 
     /// Returns the state of a broker that is not serving as usual. Outside the grid, that includes the rest of its session.
@@ -190,12 +190,12 @@ impl Cx<'_> {
     }
 
     /// Draws a node's name, and over it the button that opens the node. A `timer` takes the place of its icon.
-    pub(super) fn selectable(&self, id: NodeId, party: &Party, timer: Option<Html>) -> Html {
+    pub(super) fn selectable(&self, id: NodeId, participant: &Participant, timer: Option<Html>) -> Html {
         let choose = self.choose.clone();
         html! {
             <div class="cl-name">
-                { timer }{ who(party) }
-                <button aria-label={format!("Inspect {}", party.name.to_lowercase())} title={party.state.clone()} onclick={move |_| choose.dispatch(UiAction::Select(Selection::Node(id)))} />
+                { timer }{ who(participant) }
+                <button aria-label={format!("Inspect {}", participant.name.to_lowercase())} title={participant.state.clone()} onclick={move |_| choose.dispatch(UiAction::Select(Selection::Node(id)))} />
             </div>
         }
     }

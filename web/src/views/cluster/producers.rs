@@ -7,7 +7,7 @@ use yew::prelude::*;
 use super::{
     Cx, ProduceForm,
     buttons::ProcessButtons,
-    clients::{MAX_CARDS, party},
+    clients::{MAX_CARDS, participant},
     edit::AcksChoice,
 };
 use crate::{
@@ -52,8 +52,8 @@ impl Cx<'_> {
         let name = &producer.name;
         let label = format!("Producer {name}");
         let tone = if producer.failed > 0 { Tone::Bad } else { Tone::Plain };
-        let party =
-            party(format!("producer:{name}"), self.title(name, &label), producer.process, (String::new(), tone));
+        let participant =
+            participant(format!("producer:{name}"), self.title(name, &label), producer.process, (String::new(), tone));
 
         let is_retrying = producer.batches.iter().any(|batch| batch.attempts > u32::from(batch.in_flight));
         let when = if is_retrying { Some("Retrying") } else { (producer.failed > 0).then_some("Last error") };
@@ -71,14 +71,14 @@ impl Cx<'_> {
             is_folded.then_some("is-folded"),
             "dr-card",
             "dr-part",
-            tone_class(party.tone),
-            self.emphasis(&party.part)
+            tone_class(participant.tone),
+            self.emphasis(&participant.part)
         );
         html! {
-            <div key={producer.id.0} {class} role="group" aria-label={label} data-node={producer.id.to_string()} data-part={party.part.clone()} data-place={Place::Producer(producer.id).to_string()}>
+            <div key={producer.id.0} {class} role="group" aria-label={label} data-node={producer.id.to_string()} data-part={participant.part.clone()} data-place={Place::Producer(producer.id).to_string()}>
                 <div class="dr-head">
                     <div class="cl-name" data-word={(!is_folded).then_some("producer")}>
-                        { who(&party) }
+                        { who(&participant) }
                         if is_folded { <button aria-label={format!("Open producer {name}")} onclick={move |_| choose.dispatch(UiAction::Producer(id))} /> }
                     </div>
                     if !producer.foreign {

@@ -1,7 +1,7 @@
 //! The controllers: a row above the map or, when the quorum is selected, the whole stage with their metadata logs.
 
 use lab_common::order::Order;
-use lab_picture::{Scene, marks, place::Place, quorum, quorum::Headcount};
+use lab_picture::{Scene, marks, place::Place, quorum, quorum::VoterCount};
 use lab_runtime::view::{ClusterView, ControllerView, DeadlineKind, NodeView, ProcessState};
 use yew::prelude::*;
 
@@ -22,13 +22,13 @@ impl Cx<'_> {
     pub(super) fn controllers(&self, has_logs: bool) -> Html {
         let card = |(node, index): (&NodeView, usize)| {
             let rack = node.rack.as_ref().filter(|_| !has_logs && !self.is_narrow);
-            let mut party = quorum::voter(node, !self.layout.is_compact && rack.is_none());
+            let mut participant = quorum::voter(node, !self.layout.is_compact && rack.is_none());
             // A card has room for the votes or for the rack.
-            if let Some(Headcount { count, voters, .. }) = Headcount::of_ballots(node) {
-                party.state =
-                    format!("{} {}{}", party.state, "●".repeat(count), "○".repeat(voters.saturating_sub(count)));
+            if let Some(VoterCount { count, voters, .. }) = VoterCount::of_ballots(node) {
+                participant.state =
+                    format!("{} {}{}", participant.state, "●".repeat(count), "○".repeat(voters.saturating_sub(count)));
             } else if let Some(rack) = rack {
-                party.state = format!("{}, rack {rack}", party.state);
+                participant.state = format!("{}, rack {rack}", participant.state);
             }
             let timer = self
                 .timers
@@ -38,17 +38,23 @@ impl Cx<'_> {
             let name = match self.is_calm() && !has_logs {
                 true => html! {
                     <div class="cl-name">
-                        { timer }{ who(&party) }
-                        <button aria-label={format!("Open controller {} in the quorum", node.id)} title={party.state.clone()} onclick={self.on_select(Some(Scene::Quorum), None)} />
+                        { timer }{ who(&participant) }
+                        <button aria-label={format!("Open controller {} in the quorum", node.id)} title={participant.state.clone()} onclick={self.on_select(Some(Scene::Quorum), None)} />
                     </div>
                 },
-                false => self.selectable(node.id, &party, timer),
+                false => self.selectable(node.id, &participant, timer),
             };
 
-            let class = classes!("mp-voter", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
+            let class = classes!(
+                "mp-voter",
+                "dr-card",
+                "dr-part",
+                tone_class(participant.tone),
+                self.emphasis(&participant.part)
+            );
             html! {
-                <div key={node.id.0} {class} style={format!("--index:{index};--side:{}", index % 2 + 1)} role="group" aria-label={party.name.clone()}
-                    aria-description={voter_description(node)} data-node={node.id.to_string()} data-part={party.part.clone()} data-place={Place::Controller(node.id).to_string()}>
+                <div key={node.id.0} {class} style={format!("--index:{index};--side:{}", index % 2 + 1)} role="group" aria-label={participant.name.clone()}
+                    aria-description={voter_description(node)} data-node={node.id.to_string()} data-part={participant.part.clone()} data-place={Place::Controller(node.id).to_string()}>
                     <div class="dr-head">{ name }<ProcessButtons node={node.id} name={format!("controller {}", node.id)} process={node.process} is_folded={self.layout.is_compact} /></div>
                     if let Some(log) = node.controller.as_ref().filter(|_| has_logs) { { self.metadata_log(node, log) } }
                 </div>
@@ -60,7 +66,7 @@ impl Cx<'_> {
         voters.order_by_key(|node| node.rack.as_ref().filter(|_| !has_logs));
         html! {
             <>
-                { Headcount::of_available(self.view).filter(|_| has_logs).map(majority) }
+                { VoterCount::of_available(self.view).filter(|_| has_logs).map(majority) }
                 <div class={if has_logs { "mp-quorum" } else { "mp-voters" }} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
                     { for voters.into_iter().zip(1..).map(card) }
                 </div>

@@ -22,7 +22,7 @@ impl Cx<'_> {
         });
         let more = [
             self.fold(&mut system.actors, MAX_PARTS, "client"),
-            self.fold(&mut system.stations, MAX_PARTS, "partition"),
+            self.fold(&mut system.data_stores, MAX_PARTS, "partition"),
         ];
 
         let extras = Vec::from_iter(self.view.applications().map(|it| (it.consumer.name.clone(), self.extras(it))));

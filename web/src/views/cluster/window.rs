@@ -21,7 +21,7 @@ pub(super) struct Window {
 
 /// One replica's part of a window.
 #[derive(Debug, PartialEq)]
-pub(super) struct Stretch {
+pub(super) struct ReplicaWindow {
     /// The offset at the left edge.
     pub left: f64,
     pub records: Range<i64>,
@@ -53,7 +53,7 @@ impl Window {
     }
 
     /// Returns what is in view of the `log` of a replica. One that is far behind keeps its newest record in the first place.
-    pub(super) fn stretch(&self, log: Range<i64>) -> Stretch {
+    pub(super) fn stretch(&self, log: Range<i64>) -> ReplicaWindow {
         let shared = self.end.position - self.places as f64;
         let newest = (log.end - 1) as f64;
         let is_gap_shortened = !log.is_empty() && self.places > 1 && newest < shared;
@@ -61,7 +61,7 @@ impl Window {
 
         let first = (left as i64).max(0);
         let slot = (left + self.places as f64).ceil() as i64;
-        Stretch {
+        ReplicaWindow {
             left,
             records: first..log.end.min(self.end.offset).min(slot + 1),
             gap: first.max(log.end)..self.expected.min(slot),
@@ -82,7 +82,7 @@ mod tests {
         let end = |offset: i64| End { offset, position: offset as f64 };
         let window = Window::new(5, leader.map(end), &Vec::from_iter(ends.iter().copied().map(end)));
         let row = |end: &i64| {
-            let Stretch { records, gap, is_gap_shortened, later, .. } = window.stretch(0..*end);
+            let ReplicaWindow { records, gap, is_gap_shortened, later, .. } = window.stretch(0..*end);
             let mut words: Vec<String> = records.map(|offset| offset.to_string()).collect();
             words.extend(gap.map(|offset| if is_gap_shortened && offset == *end { "…" } else { "_" }.to_owned()));
             words.extend((later > 0).then(|| format!("+{later}")));

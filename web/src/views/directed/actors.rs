@@ -11,9 +11,9 @@ use yew::prelude::*;
 
 use super::{Cx, PictureProps, geometry::Geometry, tone_class, who};
 
-fn draw(Actor { party, place, is_left, .. }: &Actor) -> Html {
-    let class = classes!("dr-actor", "dr-part", tone_class(party.tone), is_left.then_some("is-left"));
-    html! { <div {class} data-part={party.part.clone()} data-place={place.to_string()}>{ who(party) }</div> }
+fn draw(Actor { participant, place, is_left, .. }: &Actor) -> Html {
+    let class = classes!("dr-actor", "dr-part", tone_class(participant.tone), is_left.then_some("is-left"));
+    html! { <div {class} data-part={participant.part.clone()} data-place={place.to_string()}>{ who(participant) }</div> }
 }
 
 /// Draws the line above the rows. A card that does not stand beside a row stays in its own.

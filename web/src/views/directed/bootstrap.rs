@@ -3,7 +3,7 @@
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::{
     activity::Channel,
-    nodes::{Contents, Discovery, Node, Nodes, Tier, Wire},
+    nodes::{Contents, Node, Nodes, ProducerKnowledge, Tier, Wire},
     place::{Place, Spot},
     rows::{Chip, Tile, Tone},
 };
@@ -66,7 +66,7 @@ impl Cx<'_> {
         self.row.place(Spot::Chip(producer.card.name.clone(), line))
     }
 
-    fn discovery(&self, node: &Node, discovery: &Discovery) -> Html {
+    fn discovery(&self, node: &Node, discovery: &ProducerKnowledge) -> Html {
         let leader = |(partition, leader): &(TopicPartition, Option<NodeId>)| {
             let is_used = leader.is_some_and(|it| discovery.contacted.contains(&it));
             let class = classes!(leader.is_none().then_some("is-unknown"), is_used.then_some("is-used"));

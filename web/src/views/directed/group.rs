@@ -1,6 +1,6 @@
 //! The row of a group. Its partitions and members keep their places, and wires show the assignment.
 
-use lab_lessons::step::picture::{Body, Group, Party, Queue, Row};
+use lab_lessons::step::picture::{Body, Group, Participant, Queue, Row};
 use lab_picture::{activity::Content, place::Spot};
 use yew::prelude::*;
 
@@ -14,7 +14,7 @@ fn group_of(row: &Row) -> Option<&Group> {
     if let Body::Group(group) = &row.body { Some(group) } else { None }
 }
 
-fn members(group: &Group) -> impl Iterator<Item = &Party> {
+fn members(group: &Group) -> impl Iterator<Item = &Participant> {
     group.queues.iter().map(|queue| &queue.reader).chain(&group.others).filter(|member| !member.part.is_empty())
 }
 
@@ -29,7 +29,7 @@ impl Cx<'_> {
         });
 
         // Every member of the step has its place from the start.
-        let mut roster: Vec<&Party> = Vec::new();
+        let mut roster: Vec<&Participant> = Vec::new();
         for member in all.iter().flat_map(|it| members(it)) {
             if let Err(at) = roster.binary_search_by_key(&&member.part, |it| &it.part) {
                 roster.insert(at, member);
@@ -77,7 +77,7 @@ impl Cx<'_> {
             .any(|(it, _)| it.transfer.content == Content::Partition && [&it.from, &it.to].contains(&&place))
     }
 
-    fn wires(&self, group: &Group, roster: &[&Party]) -> Html {
+    fn wires(&self, group: &Group, roster: &[&Participant]) -> Html {
         let middle = |line: usize, lines: usize| (100 * line + 50) / lines;
         let wire = |(line, queue): (usize, &Queue)| {
             let member =
@@ -90,7 +90,7 @@ impl Cx<'_> {
         html! { <svg viewBox="0 0 100 100" preserveAspectRatio="none">{ for group.queues.iter().enumerate().filter_map(wire) }</svg> }
     }
 
-    fn member(&self, group: &Group, member: &Party) -> Html {
+    fn member(&self, group: &Group, member: &Participant) -> Html {
         let state = match () {
             () if group.others.contains(member) => Some("is-idle"),
             () if members(group).any(|it| it.part == member.part) => None,
@@ -103,6 +103,6 @@ impl Cx<'_> {
     }
 }
 
-fn colour(member: &Party) -> &'static str {
+fn colour(member: &Participant) -> &'static str {
     KeyStyle::of(member.part.split_once(':').map(|(_, name)| name)).class
 }

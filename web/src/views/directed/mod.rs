@@ -23,7 +23,7 @@ use lab_lessons::{
     Part,
     step::{
         Surroundings,
-        picture::{Body, Party, Picture, Row, Tone},
+        picture::{Body, Participant, Picture, Row, Tone},
     },
 };
 use lab_picture::{
@@ -56,13 +56,13 @@ pub(crate) struct PictureProps {
     #[prop_or_default]
     pub controls: Vec<(String, Html)>,
     #[prop_or_default]
-    pub grip: Option<Grip>,
+    pub log_slider: Option<LogSlider>,
     #[prop_or_default]
     pub surroundings: Rc<Surroundings>,
     /// The frame of a step's motion. With one, the picture names its places.
     #[prop_or_default]
     pub frame: Option<Rc<Frame>>,
-    /// By the ID of a row of messages, what stands between its parties until the first message.
+    /// By the ID of a row of messages, what stands between its participants until the first message.
     #[prop_or_default]
     pub quiet: Vec<(String, String)>,
     #[prop_or_default]
@@ -99,7 +99,7 @@ pub(crate) struct Handle {
 
 /// A slider that lies along the columns of a log, from the offset `first` to `last`.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Grip {
+pub(crate) struct LogSlider {
     pub row: String,
     pub first: i64,
     pub last: i64,
@@ -150,9 +150,10 @@ pub(crate) fn PictureView(props: &PictureProps) -> Html {
     }
 }
 
-/// Whether two rows are messages with the same party on the left, which is then drawn once.
+/// Whether two rows are messages with the same participant on the left, which is then drawn once.
 fn share_a_side(above: &Row, below: &Row) -> bool {
-    matches!((&above.body, &below.body), (Body::Messages(_), Body::Messages(_))) && above.party.part == below.party.part
+    matches!((&above.body, &below.body), (Body::Messages(_), Body::Messages(_)))
+        && above.participant.part == below.participant.part
 }
 
 impl Cx<'_> {
@@ -187,17 +188,17 @@ impl Cx<'_> {
         let place = place.or_else(|| self.place(Spot::Whole));
         let role = name.is_some().then_some("group");
         let (label, description) = name.unzip();
-        let has_head = !row.party.name.is_empty() || control.is_some();
+        let has_head = !row.participant.name.is_empty() || control.is_some();
         html! {
             <key={row.id.clone()}>
-                <div class={classes!("dr-row", kind, tone_class(row.party.tone), self.lit(&row.party.part))} data-part={row.party.part.clone()}
+                <div class={classes!("dr-row", kind, tone_class(row.participant.tone), self.lit(&row.participant.part))} data-part={row.participant.part.clone()}
                     {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())} data-place={place} data-subject={row.id.clone()}
                     style={(scroll != 0.0).then(|| format!("--scroll:{:.0}px", scroll * self.geometry.column_width()))}>
-                    <div class="dr-head" hidden={!has_head} data-place={self.place(Spot::Head)} data-subject={self.subject("name")}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
+                    <div class="dr-head" hidden={!has_head} data-place={self.place(Spot::Head)} data-subject={self.subject("name")}>{ participant(&row.participant, self.glyph()) }{ control }{ buttons }</div>
                     { marks }
                     { cells }
                     { self.anchors() }
-                    { self.grip() }
+                    { self.log_slider() }
                     { self.record_buttons(records) }
                     { self.subject_cells() }
                     { self.sides() }
@@ -225,11 +226,11 @@ impl Cx<'_> {
     fn glyph(&self) -> &'static str {
         match self.row.body {
             Body::Tally(_) => "check",
-            Body::Shelf(_) if self.row.party.part.starts_with("row:") => "external",
+            Body::Shelf(_) if self.row.participant.part.starts_with("row:") => "external",
             Body::Bands(ref bands) if bands.iter().all(|band| band.scale.is_none()) => "clock",
             Body::Plot(_) | Body::Bands(_) => "pulse",
-            Body::Lines(_) if self.row.party.part.starts_with("row:") => "book",
-            _ => glyph(&self.row.party),
+            Body::Lines(_) if self.row.participant.part.starts_with("row:") => "book",
+            _ => glyph(&self.row.participant),
         }
     }
 
@@ -246,22 +247,22 @@ impl Cx<'_> {
 }
 
 /// Draws a part's icon, name and state.
-pub(crate) fn who(it: &Party) -> Html {
-    party(it, glyph(it))
+pub(crate) fn who(it: &Participant) -> Html {
+    participant(it, glyph(it))
 }
 
-fn party(party: &Party, glyph: &'static str) -> Html {
+fn participant(participant: &Participant, glyph: &'static str) -> Html {
     html! {
-        <div class={classes!("dr-who", tone_class(party.tone))}>
-            <Glyph name={glyph} /><b>{ formatted(&party.name) }</b>
-            if !party.state.is_empty() { <small>{ formatted(&party.state) }</small> }
+        <div class={classes!("dr-who", tone_class(participant.tone))}>
+            <Glyph name={glyph} /><b>{ formatted(&participant.name) }</b>
+            if !participant.state.is_empty() { <small>{ formatted(&participant.state) }</small> }
         </div>
     }
 }
 
-fn glyph(party: &Party) -> &'static str {
-    match party.part.split(':').next().unwrap_or_default() {
-        _ if matches!(party.tone, Tone::Leader | Tone::NewLeader) => "crown",
+fn glyph(participant: &Participant) -> &'static str {
+    match participant.part.split(':').next().unwrap_or_default() {
+        _ if matches!(participant.tone, Tone::Leader | Tone::NewLeader) => "crown",
         "partition" | "topic" => "log",
         "broker" | "coordinator" => "broker",
         "controller" => "hex",
@@ -276,10 +277,10 @@ fn glyph(party: &Party) -> &'static str {
         "row" => "info",
         "" => "pause",
         kind if kind.ends_with("timer") => "timer",
-        _ if party.part.contains(':') => "app",
+        _ if participant.part.contains(':') => "app",
         // A card that stands for a figure or an outcome.
-        _ if party.tone == Tone::Good => "done",
-        _ if party.tone == Tone::Bad => "alert",
+        _ if participant.tone == Tone::Good => "done",
+        _ if participant.tone == Tone::Bad => "alert",
         _ => "info",
     }
 }

@@ -4,8 +4,8 @@ use lab_picture::{
     frame::Timer,
     nodes::{Contents, Node, Nodes, Tier},
     place::Spot,
-    quorum::Headcount,
-    rows::{Chip, Line, Party, Tile, Tone},
+    quorum::VoterCount,
+    rows::{Chip, Line, Participant, Tile, Tone},
 };
 use yew::prelude::*;
 
@@ -75,7 +75,7 @@ impl Cx<'_> {
         let contents = match &node.contents {
             Contents::Controller { timer, ballots, log, positions } => html! {
                 <>
-                    { ballots.map(headcount) }
+                    { ballots.map(voter_count) }
                     { timer.map(election_timer) }
                     if let Some(log) = log { <small>{ "Metadata log" }</small><ul class="mp-metadata">{ for log.iter().map(metadata_tile) }</ul> }
                     { for positions.iter().map(position) }
@@ -102,8 +102,8 @@ impl Cx<'_> {
     /// Draws a node's card around its `contents`.
     pub(super) fn node_with(&self, node: &Node, is_crowded: bool, contents: Html) -> Html {
         let card = &node.card;
-        let name = if is_crowded { &card.name } else { &card.party.name };
-        let party = Party { name: name.clone(), ..card.party.clone() };
+        let name = if is_crowded { &card.name } else { &card.participant.name };
+        let participant = Participant { name: name.clone(), ..card.participant.clone() };
 
         let line = |line: &Line| {
             let (key, value) = line.text.split_at(line.text.find('=').map_or(0, |at| at + 1));
@@ -115,25 +115,25 @@ impl Cx<'_> {
             "nd-node",
             "dr-part",
             (node.tier() == Tier::Controllers).then_some("mp-voter"),
-            tone_class(card.party.tone),
-            self.lit(&card.party.part)
+            tone_class(card.participant.tone),
+            self.lit(&card.participant.part)
         );
         html! {
-            <div {class} data-part={card.party.part.clone()} data-place={self.row.place(Spot::Item(card.name.clone())).to_string()} data-subject={self.subject(&card.name)}>
-                { who(&party) }{ contents }{ for node.lines.iter().map(line) }
+            <div {class} data-part={card.participant.part.clone()} data-place={self.row.place(Spot::Item(card.name.clone())).to_string()} data-subject={self.subject(&card.name)}>
+                { who(&participant) }{ contents }{ for node.lines.iter().map(line) }
             </div>
         }
     }
 }
 
 /// Draws whether enough controllers are available to elect one and to commit a change.
-pub(crate) fn majority(available: Headcount) -> Html {
+pub(crate) fn majority(available: VoterCount) -> Html {
     let (text, tone) = if available.is_majority() { ("Majority", Tone::Good) } else { ("No majority", Tone::Bad) };
-    html! { <div class={classes!("nd-majority", tone_class(tone))}><b>{ text }</b>{ headcount(available) }</div> }
+    html! { <div class={classes!("nd-majority", tone_class(tone))}><b>{ text }</b>{ voter_count(available) }</div> }
 }
 
 /// Draws a seat for each voter, with a line after the last one that a majority needs.
-fn headcount(it: Headcount) -> Html {
+fn voter_count(it: VoterCount) -> Html {
     let seat = |seat: usize| html! { <i class={classes!((seat <= it.count).then_some("is-taken"), (seat == it.needed()).then_some("is-decisive"))} /> };
     html! { <div class={classes!("nd-count", it.is_majority().then_some("is-good"))}><span>{ for (1..=it.voters).map(seat) }</span>{ it.to_string() }</div> }
 }
@@ -152,7 +152,7 @@ pub(crate) fn metadata_tile(tile: &Tile) -> Html {
 }
 
 /// Draws a bar under the metadata records that a broker has applied.
-fn position((broker, applied): &(Party, usize)) -> Html {
+fn position((broker, applied): &(Participant, usize)) -> Html {
     html! { <div class={classes!("nd-position", tone_class(broker.tone))}><b>{ &broker.name }</b><i style={format!("--count:{applied}")} /><span>{ &broker.state }</span></div> }
 }
 

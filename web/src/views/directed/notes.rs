@@ -106,7 +106,7 @@ impl Cx<'_> {
         let last = match &self.ending.body {
             Body::Log(log) if self.ending.axis.is_some_and(|axis| log.end_offset > axis.end) => self.geometry.columns,
             Body::Log(log) => log.tiles.last().map_or(-1, |tile| column(tile.offset)),
-            Body::Lane(lane) => lane.deeds.last().map_or(-1, |deed| column(deed.offset)),
+            Body::Lane(lane) => lane.statuses.last().map_or(-1, |status| column(status.offset)),
             Body::Tally(counts) => counts.last().map_or(-1, |count| column(count.offset)),
             Body::Shelf(shelf) => shelf.tiles.len() as i64 - 1,
             _ => return None,

@@ -1,4 +1,4 @@
-//! The rows about parts rather than records: messages between two parties, cards and lines.
+//! The rows about parts rather than records: messages between two participants, cards and lines.
 
 use lab_lessons::step::picture::{Body, Card, Chip, Heading, Hop, Line, Messages, Tone};
 use lab_picture::{activity::Content, place::Spot};
@@ -62,7 +62,7 @@ impl Cx<'_> {
         let quiet = self.props.quiet.iter().find(|(id, _)| *id == self.row.id);
         html! {
             <>
-                <i class={classes!("dr-post", "dr-part", tone_class(self.row.party.tone), self.lit(&self.row.party.part))} data-place={self.place(Spot::Left)} />
+                <i class={classes!("dr-post", "dr-part", tone_class(self.row.participant.tone), self.lit(&self.row.participant.part))} data-place={self.place(Spot::Left)} />
                 <i class={classes!("dr-post", "dr-part", "is-other", tone_class(other.tone), self.lit(&other.part))} data-part={other.part.clone()} data-place={self.place(Spot::Right)} />
                 <div class="dr-head is-other">{ who(other) }</div>
                 <small class="dr-earlier">if messages.folded > 0 { { format!("+{} earlier", messages.folded) } }</small>
@@ -73,13 +73,13 @@ impl Cx<'_> {
     }
 
     pub(super) fn card(&self, card: &Card) -> Html {
-        let class = classes!("dr-card", "dr-part", tone_class(card.party.tone), self.lit(&card.party.part));
+        let class = classes!("dr-card", "dr-part", tone_class(card.participant.tone), self.lit(&card.participant.part));
         let chip = |it: &Chip| {
             placed_chip(it, self.lit(&it.part).into(), self.place(Spot::Chip(card.name.clone(), it.part.clone())))
         };
         html! {
-            <div {class} data-part={card.party.part.clone()} data-place={self.place(Spot::Item(card.name.clone()))} data-subject={self.subject(&card.name)}>
-                { who(&card.party) }
+            <div {class} data-part={card.participant.part.clone()} data-place={self.place(Spot::Item(card.name.clone()))} data-subject={self.subject(&card.name)}>
+                { who(&card.participant) }
                 if let Some(percent) = card.gauge { <span class="dr-gauge"><i style={format!("width:{percent}%")} /></span> }
                 if !card.chips.is_empty() { <div class="dr-chips">{ for card.chips.iter().map(chip) }</div> }
             </div>

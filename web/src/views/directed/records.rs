@@ -1,6 +1,8 @@
 //! The rows that have a column for each record: logs, lanes, tallies and shelves.
 
-use lab_lessons::step::picture::{Body, Count, Deed, DeedKind, Lane, Log, Pin, Row, Shelf, Tile, TileKind};
+use lab_lessons::step::picture::{
+    Body, Count, Lane, Log, Pin, RecordStatus, RecordStatusKind, Row, Shelf, Tile, TileKind,
+};
 use lab_picture::{
     activity::Content,
     place::{Place, Spot},
@@ -82,10 +84,10 @@ impl Cx<'_> {
         ends.filter(|_| has_cells).filter_map(anchor).collect()
     }
 
-    pub(super) fn grip(&self) -> Option<Html> {
-        let grip = self.props.grip.as_ref().filter(|grip| grip.row == self.row.id)?;
-        let style = cell(self.geometry.column(self.row, grip.first), grip.last - grip.first);
-        Some(html! { <div class="dr-grip" {style}>{ grip.slider.clone() }</div> })
+    pub(super) fn log_slider(&self) -> Option<Html> {
+        let log_slider = self.props.log_slider.as_ref().filter(|log_slider| log_slider.row == self.row.id)?;
+        let style = cell(self.geometry.column(self.row, log_slider.first), log_slider.last - log_slider.first);
+        Some(html! { <div class="dr-grip" {style}>{ log_slider.slider.clone() }</div> })
     }
 
     /// Lays the `buttons` of the row's records over their tiles.
@@ -95,7 +97,7 @@ impl Cx<'_> {
         };
         html! {
             if !buttons.is_empty() {
-                <div class="dr-cells dr-records" role="group" aria-label={format!("Records in {}", self.row.party.name)} data-roving="horizontal">{ for buttons.into_iter().filter_map(place) }</div>
+                <div class="dr-cells dr-records" role="group" aria-label={format!("Records in {}", self.row.participant.name)} data-roving="horizontal">{ for buttons.into_iter().filter_map(place) }</div>
             }
         }
     }
@@ -115,7 +117,7 @@ impl Cx<'_> {
         html! {
             <div key={tile.offset} {class} style={cell(column, 1)} data-part={part}>
                 // The key of a metadata record is the broker or partition that it is about, which a letter cannot stand for.
-                if self.row.party.part.starts_with("controller:") { <small>{ tile.key.clone() }</small> }
+                if self.row.participant.part.starts_with("controller:") { <small>{ tile.key.clone() }</small> }
                 else if tile.key.is_some() { <span><i>{ key.letter }</i>{ name }</span> }
                 if is_crossed { <Glyph name="x" /> } else { <b>{ &tile.value }</b> }
             </div>
@@ -198,36 +200,37 @@ impl Cx<'_> {
     }
 
     pub(super) fn lane(&self, lane: &Lane) -> Html {
-        let is_worked_on = |deed: &&Deed| !matches!(deed.kind, DeedKind::Unknown | DeedKind::Held);
+        let is_worked_on =
+            |status: &&RecordStatus| !matches!(status.kind, RecordStatusKind::Unknown | RecordStatusKind::Held);
         let worked: Vec<i64> =
-            lane.deeds.iter().filter(is_worked_on).filter_map(|deed| self.column(deed.offset)).collect();
+            lane.statuses.iter().filter(is_worked_on).filter_map(|status| self.column(status.offset)).collect();
         let trail = worked.first().zip(worked.last()).map(|(first, last)| {
             let count = last - first + 1;
             html! { <i class="dr-trail" style={format!("{};--count:{count}", cell(*first, count))} /> }
         });
-        let deed = |deed: &Deed| {
-            let (kind, glyph) = match deed.kind {
-                DeedKind::Done => ("is-done", Some("check")),
-                DeedKind::Again => ("is-done is-again", Some("replay")),
-                DeedKind::Busy => ("is-busy", Some("timer")),
-                DeedKind::Held => ("is-held", Some("memory")),
-                DeedKind::Failed => ("is-failed", Some("alert")),
-                DeedKind::Passed => ("is-held", Some("x")),
-                DeedKind::Crash => ("is-crash", Some("bolt")),
-                DeedKind::Unknown => ("is-unknown", None),
+        let status = |status: &RecordStatus| {
+            let (kind, glyph) = match status.kind {
+                RecordStatusKind::Done => ("is-done", Some("check")),
+                RecordStatusKind::Again => ("is-done is-again", Some("replay")),
+                RecordStatusKind::Busy => ("is-busy", Some("timer")),
+                RecordStatusKind::Held => ("is-held", Some("memory")),
+                RecordStatusKind::Failed => ("is-failed", Some("alert")),
+                RecordStatusKind::Passed => ("is-held", Some("x")),
+                RecordStatusKind::Crash => ("is-crash", Some("bolt")),
+                RecordStatusKind::Unknown => ("is-unknown", None),
             };
             // Where the words do not fit, the icon stands for them.
-            let has_text = glyph.is_none() || text_width(&deed.text, 13.0) <= self.geometry.column_width() - 10.0;
-            let class = classes!("dr-deed", kind, KeyStyle::of(deed.key.as_deref()).class);
-            let style = cell(self.column(deed.offset)?, 1);
+            let has_text = glyph.is_none() || text_width(&status.text, 13.0) <= self.geometry.column_width() - 10.0;
+            let class = classes!("dr-deed", kind, KeyStyle::of(status.key.as_deref()).class);
+            let style = cell(self.column(status.offset)?, 1);
             Some(html! {
-                <div key={format!("{} {kind}", deed.offset)} {class} {style}>
+                <div key={format!("{} {kind}", status.offset)} {class} {style}>
                     if let Some(name) = glyph { <Glyph {name} /> }
-                    if has_text { <span>{ &deed.text }</span> }
+                    if has_text { <span>{ &status.text }</span> }
                 </div>
             })
         };
-        html! { <div class="dr-cells" aria-hidden="true">{ trail }<>{ for lane.deeds.iter().filter_map(deed) }</></div> }
+        html! { <div class="dr-cells" aria-hidden="true">{ trail }<>{ for lane.statuses.iter().filter_map(status) }</></div> }
     }
 
     /// Draws the arrow from a crash to the offset at which the next lane resumed, in a line of its own.

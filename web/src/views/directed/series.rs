@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use lab_common::order::Order;
-use lab_lessons::step::picture::{Band, Body, Note, Period, Plot, Row, Shade, duration};
+use lab_lessons::step::picture::{Band, Body, Note, Period, Plot, Row, StateColour, duration};
 use yew::prelude::*;
 
 use super::{Cx, geometry::text_width};
@@ -178,14 +178,14 @@ fn line(band: &Band, whole: &Band, least_top: i64) -> Html {
     }
 }
 
-fn shade_class(shade: Shade) -> Classes {
+fn shade_class(shade: StateColour) -> Classes {
     match shade {
-        Shade::Healthy => "shade-healthy".into(),
-        Shade::Busy => "shade-busy".into(),
-        Shade::Waiting => "shade-waiting".into(),
-        Shade::Idle => "shade-idle".into(),
-        Shade::Fault => "shade-fault".into(),
-        Shade::Named(index) => format!("key-{index}").into(),
+        StateColour::Healthy => "shade-healthy".into(),
+        StateColour::Busy => "shade-busy".into(),
+        StateColour::Waiting => "shade-waiting".into(),
+        StateColour::Idle => "shade-idle".into(),
+        StateColour::Fault => "shade-fault".into(),
+        StateColour::Named(index) => format!("key-{index}").into(),
     }
 }
 

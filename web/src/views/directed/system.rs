@@ -1,4 +1,4 @@
-//! Draws a system: its actors in one line, its stations in another, and the wires between them.
+//! Draws a system: its actors in one line, its data stores in another, and the wires between them.
 //!
 //! A step's row `system` and the scene Pipeline share it.
 
@@ -10,7 +10,7 @@ use std::rc::Rc;
 use lab_lessons::Part;
 use lab_picture::{
     frame::Frame,
-    system::{Station, System},
+    system::{DataStore, System},
 };
 use lab_runtime::view::ClusterView;
 use yew::prelude::*;
@@ -58,7 +58,7 @@ pub(crate) fn SystemView(props: &SystemProps) -> Html {
 
     let arrangement = drawing.layout.arrangement;
     let routing = Routing::System { system: system.clone(), arrangement };
-    let areas = system.stations.chunk_by(|a, b| a.area == b.area).map(|stations| drawing.area(stations));
+    let areas = system.data_stores.chunk_by(|a, b| a.area == b.area).map(|data_stores| drawing.area(data_stores));
     html! {
         <div class={classes!("sy-system", if arrangement == Arrangement::Lines { "is-level" } else { "is-upright" })} style={drawing.layout.style()} ref={area}>
             <ul class="hide">{ for system.marks().into_iter().map(|mark| html! { <li>{ formatted(&mark) }</li> }) }</ul>
@@ -72,9 +72,9 @@ pub(crate) fn SystemView(props: &SystemProps) -> Html {
 
 impl Drawing<'_> {
     /// Draws the boundary of Kafka or of another system, and within it that of a transaction.
-    fn area(&self, stations: &[Station]) -> Html {
-        let run = |run: &[Station]| {
-            let parts = run.iter().map(|station| self.station(station));
+    fn area(&self, data_stores: &[DataStore]) -> Html {
+        let run = |run: &[DataStore]| {
+            let parts = run.iter().map(|data_store| self.data_store(data_store));
             html! {
                 <div class={classes!("sy-line", run[0].is_atomic.then_some("sy-atomic"))}>
                     { for parts }
@@ -84,8 +84,8 @@ impl Drawing<'_> {
         };
         html! {
             <div class="sy-area">
-                <div class="sy-line">{ for stations.chunk_by(|a, b| a.is_atomic == b.is_atomic).map(run) }</div>
-                <b>{ stations[0].area.name() }</b>
+                <div class="sy-line">{ for data_stores.chunk_by(|a, b| a.is_atomic == b.is_atomic).map(run) }</div>
+                <b>{ data_stores[0].area.name() }</b>
             </div>
         }
     }

@@ -29,12 +29,12 @@ struct Drawing<'a> {
     /// The same at the step's ending.
     ending: &'a Tiers,
     layout: Layout,
-    trips: Vec<Trip<'a>>,
+    trips: Vec<TierFlight<'a>>,
     pointed: Option<&'a Part>,
 }
 
 /// A flight between two parts, by their names.
-struct Trip<'a> {
+struct TierFlight<'a> {
     transfer: &'a Transfer,
     from: &'a str,
     to: &'a str,
@@ -47,7 +47,7 @@ impl Cx<'_> {
             tiers,
             ending: if let Body::Tiers(ending) = &self.ending.body { ending } else { tiers },
             layout: Layout::new(tiers, self.geometry.width),
-            trips: self.props.frame.as_deref().map(Trip::all).unwrap_or_default(),
+            trips: self.props.frame.as_deref().map(TierFlight::all).unwrap_or_default(),
             pointed: self.props.pointed.as_ref(),
         };
         let layout = &drawing.layout;
@@ -78,7 +78,7 @@ impl Cx<'_> {
     }
 }
 
-impl<'a> Trip<'a> {
+impl<'a> TierFlight<'a> {
     fn all(frame: &'a Frame) -> Vec<Self> {
         let name = |place: &'a Place| match place.spot_in(ROW) {
             Some(Spot::Item(name)) => Some(name.as_str()),

@@ -23,19 +23,19 @@ pub struct JourneyProps {
 pub fn Journey(props: &JourneyProps) -> Html {
     let lab = use_lab();
     let (snapshot, id) = (&props.snapshot, &props.record);
-    let stations = lab.history(|history| model::lifecycle(id, history.all(), |event| lab.event(event)));
+    let stages = lab.history(|history| model::lifecycle(id, history.all(), |event| lab.event(event)));
     html! {
         <>
             { holders(snapshot, id) }
             <section class="why">
                 <h2>{ "Lifecycle" }</h2>
-                if stations.is_empty() {
+                if stages.is_empty() {
                     <p class="mid" style="margin-top:6px">{ unknown(snapshot) }</p>
                 } else {
                     <ol class="chain" aria-label="Lifecycle, oldest first">
-                        { for stations.iter().enumerate().map(|(i, station)| {
-                            let text = station.event.text(snapshot.view.as_ref());
-                            html! { <Clause key={station.event.id.0} event={station.event.clone()} {text} first={i == 0} what={station.what} is_ahead={station.event.at > snapshot.now} /> }
+                        { for stages.iter().enumerate().map(|(i, stage)| {
+                            let text = stage.event.text(snapshot.view.as_ref());
+                            html! { <Clause key={stage.event.id.0} event={stage.event.clone()} {text} first={i == 0} what={stage.what} is_ahead={stage.event.at > snapshot.now} /> }
                         }) }
                     </ol>
                 }

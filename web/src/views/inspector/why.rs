@@ -142,9 +142,8 @@ fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
             of_storage(&props.snapshot.view, partition, &newest).or_else(|| of_partition(partition, &newest))
         }
         Selection::Record(id) => {
-            let stations = lab.history(|history| model::lifecycle(id, history.until(now), |event| lab.event(event)));
-            let appended =
-                stations.into_iter().find(|station| matches!(station.event.kind, EventKind::Appended { .. }))?;
+            let stages = lab.history(|history| model::lifecycle(id, history.until(now), |event| lab.event(event)));
+            let appended = stages.into_iter().find(|stage| matches!(stage.event.kind, EventKind::Appended { .. }))?;
             Some((format!("Why is there a record {}?", id.offset), appended.event))
         }
         Selection::Node(id) => {

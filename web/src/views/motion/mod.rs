@@ -33,7 +33,7 @@ pub(crate) use self::{
     tiers::Tiers,
     wires::{Wire, WireState},
 };
-use self::{flights::Moving, places::Places, step::Sheet, wires::Wires};
+use self::{flights::Moving, places::Places, step::StepWires, wires::Wires};
 use crate::{
     base::{hooks::use_size, pace},
     state::{
@@ -102,20 +102,22 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
     use_effect_with(lab.clone(), |lab| lab.on_motion(Callback::from(move |()| redraw.force_update())));
 
     let frame = lab.frame_since_snapshot().unwrap_or_else(|| props.frame.clone());
-    let harness = match &props.routing {
-        Routing::System { system, arrangement } => Some(system::Harness::new(system, &places, &frame, *arrangement)),
+    let system_wires = match &props.routing {
+        Routing::System { system, arrangement } => {
+            Some(system::SystemWires::new(system, &places, &frame, *arrangement))
+        }
         _ => None,
     };
-    let sheet = match &props.routing {
-        Routing::Step(surroundings) => Some(Sheet::new(surroundings, &places, size.0)),
+    let step_wires = match &props.routing {
+        Routing::Step(surroundings) => Some(StepWires::new(surroundings, &places, size.0)),
         _ => None,
     };
     let mut moving = Vec::new();
     for (flight, share) in &frame.flights {
         let routes = match &props.routing {
             Routing::Map { .. } => Vec::from_iter(Route::of_flight(&places, flight)),
-            Routing::System { .. } => harness.iter().filter_map(|it| it.route(flight)).collect(),
-            Routing::Step(_) => Vec::from_iter(sheet.as_ref().and_then(|sheet| sheet.route(flight))),
+            Routing::System { .. } => system_wires.iter().filter_map(|it| it.route(flight)).collect(),
+            Routing::Step(_) => Vec::from_iter(step_wires.as_ref().and_then(|step_wires| step_wires.route(flight))),
             Routing::Nodes(tiers) => Vec::from_iter(tiers.route(&places, flight)),
             Routing::Bootstrap(connections) => Vec::from_iter(connections.route(&places, flight)),
             Routing::Scene(laid) => {
@@ -123,7 +125,7 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
                 own.chain(through_gate(&places, flight)).collect()
             }
         };
-        let share = sheet.as_ref().map_or(*share, |sheet| sheet.progress(&frame, flight, *share));
+        let share = step_wires.as_ref().map_or(*share, |step_wires| step_wires.progress(&frame, flight, *share));
         moving.extend(routes.into_iter().map(|route| Moving { flight, route, share }));
     }
 
@@ -133,16 +135,20 @@ pub(crate) fn Layer(props: &LayerProps) -> Html {
             let wires = html! { <Wires wires={wires.clone()} places={Rc::clone(&places)} {slides} onpress={onpress.clone()} /> };
             ("is-map", Html::default(), wires)
         }
-        Routing::Step(_) => {
-            ("is-step", sheet.iter().map(Sheet::areas).collect(), sheet.iter().map(Sheet::wires).collect())
+        Routing::Step(_) => (
+            "is-step",
+            step_wires.iter().map(StepWires::areas).collect(),
+            step_wires.iter().map(StepWires::wires).collect(),
+        ),
+        Routing::System { .. } => {
+            ("is-system", Html::default(), system_wires.iter().map(system::SystemWires::draw).collect())
         }
-        Routing::System { .. } => ("is-system", Html::default(), harness.iter().map(system::Harness::draw).collect()),
         Routing::Nodes(tiers) => ("is-nodes", Html::default(), tiers.draw(&places)),
         Routing::Bootstrap(connections) => ("is-bootstrap", Html::default(), connections.draw(&places)),
         Routing::Scene(_) => ("is-scene", Html::default(), Html::default()),
     };
     // A scene in a step shares the step's frame, whose own layer has the countdowns.
-    let countdowns = sheet.as_ref().map(|sheet| sheet.countdowns(&frame.countdowns));
+    let countdowns = step_wires.as_ref().map(|step_wires| step_wires.countdowns(&frame.countdowns));
 
     // The inspector lists the same messages, and each node's menu its links, for the keyboard and for screen readers.
     html! {
@@ -166,7 +172,7 @@ fn through_gate(places: &Places, flight: &Flight) -> Option<Route> {
     }
 }
 
-/// Reports what the calling picture can draw, so that the film holds the clock for nothing else.
+/// Reports what the calling picture can draw, so that the scheduler holds the clock for nothing else.
 #[hook]
 pub(crate) fn use_focus(focus: Focus) {
     let lab = use_lab();
@@ -177,7 +183,7 @@ pub(crate) fn use_focus(focus: Focus) {
     });
 }
 
-/// Reports that the caller tells the latest narrative, so that the film turns to an action's subject and waits for the reader.
+/// Reports that the caller tells the latest narrative, so that the picture turns to an action's subject and waits for the reader.
 #[hook]
 pub(crate) fn use_telling(ui: &Ui) {
     let lab = use_lab();

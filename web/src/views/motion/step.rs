@@ -39,7 +39,7 @@ const WORDED_PX: f64 = 125.0;
 const STAGGER: f64 = 0.3;
 
 /// The wires of a step's picture. Both what is drawn and what travels take their course from `laid`.
-pub(super) struct Sheet<'a> {
+pub(super) struct StepWires<'a> {
     surroundings: &'a Surroundings,
     places: &'a Places,
     width: f64,
@@ -54,11 +54,11 @@ enum Course {
     Upright(Route),
 }
 
-impl<'a> Sheet<'a> {
+impl<'a> StepWires<'a> {
     pub fn new(surroundings: &'a Surroundings, places: &'a Places, width: f64) -> Self {
-        let mut sheet = Self { surroundings, places, width, laid: Vec::new() };
-        sheet.laid = surroundings.links.iter().map(|link| sheet.lay(link)).collect();
-        sheet
+        let mut step_wires = Self { surroundings, places, width, laid: Vec::new() };
+        step_wires.laid = surroundings.links.iter().map(|link| step_wires.lay(link)).collect();
+        step_wires
     }
 
     fn is_narrow(&self) -> bool {
@@ -187,7 +187,7 @@ impl<'a> Sheet<'a> {
         self.surroundings.links.iter().filter_map(|link| self.area(link)).chain(self.cuts()).collect()
     }
 
-    /// Draws the boundary of the ISR, or the bridge that makes a party and the row that it holds one shape.
+    /// Draws the boundary of the ISR, or the bridge that makes a participant and the row that it holds one shape.
     fn area(&self, link: &Link) -> Option<Html> {
         let [from, to] = self.ends(link)?;
         let (class, top, bottom) = match link.kind {
@@ -244,7 +244,7 @@ impl<'a> Sheet<'a> {
             return Some(Route(points));
         }
 
-        let start = door(&flight.from, from, points.first().copied().unwrap_or((to.x(), to.y())));
+        let start = attachment_point(&flight.from, from, points.first().copied().unwrap_or((to.x(), to.y())));
         // On a phone, a message arrives at its receiver's line, which is also the wire to its log.
         if let [(_, top), (_, bottom), ..] = &mut points[..]
             && matches!(flight.from, Place::Row(_, Spot::Inbox))
@@ -252,8 +252,8 @@ impl<'a> Sheet<'a> {
         {
             *top = start.1;
         }
-        let end = door(&flight.to, to, points.last().copied().unwrap_or(start));
-        // From the party that holds a log, a record first descends at the log's new end, so that it passes over no other.
+        let end = attachment_point(&flight.to, to, points.last().copied().unwrap_or(start));
+        // From the participant that holds a log, a record first descends at the log's new end, so that it passes over no other.
         let is_from_above = matches!(flight.to, Place::Row(_, Spot::Column(_)))
             && matches!(flight.from, Place::Row(_, Spot::Inbox | Spot::Right));
         let corner = points.last().filter(|_| is_from_above).map(|(x, _)| (*x, end.1));
@@ -296,7 +296,7 @@ impl<'a> Sheet<'a> {
 }
 
 /// Returns the point at which a flight leaves or reaches `place`, which has these `bounds`, on its way to or from `other`.
-fn door(place: &Place, bounds: Bounds, other: Point) -> Point {
+fn attachment_point(place: &Place, bounds: Bounds, other: Point) -> Point {
     let within = |inset: f64| (other.0.min(bounds.right - inset)).max(bounds.left + inset);
     match place {
         Place::Row(_, Spot::Column(_)) => (bounds.x(), bounds.y()),

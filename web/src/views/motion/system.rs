@@ -1,4 +1,4 @@
-//! The wires of a system. All lie in the space between its actors and its stations, and its flights follow them.
+//! The wires of a system. All lie in the space between its actors and its data stores, and its flights follow them.
 
 use lab_common::order::Order;
 use lab_picture::{
@@ -23,7 +23,7 @@ pub(crate) fn part_place(index: usize) -> Place {
     Place::Part(format!("system/{index}"))
 }
 
-/// Returns the place of a station's record or, without an `offset`, of its next one.
+/// Returns the place of a data store's record or, without an `offset`, of its next one.
 pub(crate) fn record_place(index: usize, offset: Option<i64>) -> Place {
     Place::Part(format!("system/{index}/{}", offset.map_or("end".into(), |offset| offset.to_string())))
 }
@@ -35,9 +35,9 @@ pub(crate) fn gap_place() -> Place {
 /// The arrangement of a system's parts.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Arrangement {
-    /// Actors above stations.
+    /// Actors above data stores.
     Lines,
-    /// Stations beside actors. A log runs towards the wires, which meet it at its newest end.
+    /// Data stores beside actors. A log runs towards the wires, which meet it at its newest end.
     Columns,
     /// Columns in which a log runs downwards, for a narrow picture.
     Lists,
@@ -52,14 +52,14 @@ struct End {
     aim: Bounds,
 }
 
-pub(super) struct Harness<'a> {
+pub(super) struct SystemWires<'a> {
     system: &'a System,
     places: &'a Places,
     arrangement: Arrangement,
     routes: Vec<Option<Route>>,
 }
 
-impl<'a> Harness<'a> {
+impl<'a> SystemWires<'a> {
     pub fn new(system: &'a System, places: &'a Places, frame: &Frame, arrangement: Arrangement) -> Self {
         let mut this = Self { system, places, arrangement, routes: Vec::new() };
         let ends: Vec<Option<[End; 2]>> = (0..system.wires.len()).map(|wire| this.ends(wire, frame)).collect();
@@ -85,7 +85,7 @@ impl<'a> Harness<'a> {
         if self.is_upright() { (y, x) } else { (x, y) }
     }
 
-    /// Returns the box of a station's record. A record that it does not have yet has the free slot.
+    /// Returns the box of a data store's record. A record that it does not have yet has the free slot.
     fn record(&self, index: usize, offset: Option<i64>) -> Option<Bounds> {
         self.measure(&record_place(index, offset)).or_else(|| self.measure(&record_place(index, None)))
     }
@@ -122,7 +122,7 @@ impl<'a> Harness<'a> {
         Some(Route(points.map(|point| self.on_screen(point)).collect()))
     }
 
-    /// Returns the way of `flight`: its wire, and within a station the stretch to or from its slot.
+    /// Returns the way of `flight`: its wire, and within a data store the stretch to or from its slot.
     pub fn route(&self, flight: &Flight) -> Option<Route> {
         let (index, is_reversed) = self.system.wire_of(flight)?;
         let wire = &self.system.wires[index];

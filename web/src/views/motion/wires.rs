@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::activity::{Channel, History, Mark, NOBODY, Shift};
+use lab_picture::activity::{Channel, History, Mark, MarkChange, NOBODY};
 use lab_runtime::{
     trace::Names,
     view::{ClusterView, ProcessState},
@@ -39,7 +39,7 @@ pub(crate) struct Wire {
 pub(super) struct WiresProps {
     pub wires: Rc<[Wire]>,
     pub places: Rc<Places>,
-    pub slides: Vec<(Shift, f64)>,
+    pub slides: Vec<(MarkChange, f64)>,
     pub onpress: Option<Callback<Wire>>,
 }
 
@@ -103,7 +103,7 @@ impl Wire {
     }
 
     /// Returns the wire's route, one of whose ends may still be gliding there.
-    fn route(&self, places: &Places, slides: &[(Shift, f64)]) -> Option<Route> {
+    fn route(&self, places: &Places, slides: &[(MarkChange, f64)]) -> Option<Route> {
         let route = self.between(places, self.from, self.to)?;
         let mut own = slides.iter().filter(|(shift, _)| Some(&shift.partition) == self.partition.as_ref());
         let gliding = own.find_map(|(shift, share)| {

@@ -20,12 +20,12 @@ use crate::{
     views::charts::{
         legend,
         plot::{self, ChartFormat},
-        series::{Chart, Ink, Line},
+        series::{Chart, Line, LineColour},
     },
 };
 
 /// The colours of a chart with one line for each broker or group. Further brokers and groups are not drawn.
-const INKS: [Ink; 4] = [Ink::Leader, Ink::Warn, Ink::Ok, Ink::Plain];
+const INKS: [LineColour; 4] = [LineColour::Leader, LineColour::Warn, LineColour::Ok, LineColour::Plain];
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let samples = cx.lab.dashboard_samples(cx.view);
@@ -86,9 +86,9 @@ fn Panels(props: &PanelsProps) -> Html {
 /// Returns the charts in the order of their `parts`.
 fn charts(PanelsProps { samples, brokers, groups, shows_clients, .. }: &PanelsProps) -> Vec<Chart> {
     let point = |sample: &Sample, value: Option<i64>| (sample.seconds, value.map_or(f64::NAN, |value| value as f64));
-    let line = |name: &str, ink, read: &dyn Fn(&Sample) -> Option<i64>| Line {
+    let line = |name: &str, colour, read: &dyn Fn(&Sample) -> Option<i64>| Line {
         name: name.into(),
-        ink,
+        colour,
         points: samples.iter().map(|sample| point(sample, read(sample))).collect(),
         filled: false,
     };
@@ -103,21 +103,23 @@ fn charts(PanelsProps { samples, brokers, groups, shows_clients, .. }: &PanelsPr
         least_top,
     };
     let partitions = vec![
-        line("under-replicated", Ink::Leader, &|it| it.under_replicated),
-        line("below min ISR", Ink::Plain, &|it| it.under_min_isr),
-        line("offline", Ink::Warn, &|it| it.offline),
+        line("under-replicated", LineColour::Leader, &|it| it.under_replicated),
+        line("below min ISR", LineColour::Plain, &|it| it.under_min_isr),
+        line("offline", LineColour::Warn, &|it| it.offline),
     ];
-    let leaders =
-        brokers.iter().zip(INKS).map(|(id, ink)| line(&format!("broker {id}"), ink, &|it| it.leaders.get(id).copied()));
-    let lags = groups.iter().zip(INKS).map(|((id, status), ink)| {
+    let leaders = brokers
+        .iter()
+        .zip(INKS)
+        .map(|(id, colour)| line(&format!("broker {id}"), colour, &|it| it.leaders.get(id).copied()));
+    let lags = groups.iter().zip(INKS).map(|((id, status), colour)| {
         let name = status.map_or_else(|| id.clone(), |status| format!("{id} ({status})"));
-        line(&name, ink, &|it| it.lags.get(id).copied())
+        line(&name, colour, &|it| it.lags.get(id).copied())
     });
     if *shows_clients {
         let of_clients = CLIENT_METRICS.iter().enumerate().map(|(index, metric)| {
             let names: SortedSet<&String> = samples.iter().flat_map(|sample| sample.clients[index].keys()).collect();
             let lines = names.into_iter().zip(INKS);
-            let lines = lines.map(|(name, ink)| line(name, ink, &|it| it.clients[index].get(name).copied()));
+            let lines = lines.map(|(name, colour)| line(name, colour, &|it| it.clients[index].get(name).copied()));
             chart(&format!("{}{}", metric.name, metric.unit), lines.collect(), metric.least_top)
         });
         return of_clients.chain([chart("Lag from committed offsets", lags.collect(), 20.0)]).collect();
@@ -127,9 +129,13 @@ fn charts(PanelsProps { samples, brokers, groups, shows_clients, .. }: &PanelsPr
     vec![
         chart("Partitions", partitions, 2.0),
         chart("Leaders per broker", leaders.collect(), 2.0),
-        chart("Active controllers", vec![line("active", Ink::Ok, &|it| it.active_controllers)], 2.0),
-        chart("Fenced brokers", vec![line("fenced", Ink::Warn, &|it| it.fenced)], 2.0),
-        chart("Incoming records", vec![Line { name: "per second".into(), ink: Ink::Ok, points, filled: true }], 10.0),
+        chart("Active controllers", vec![line("active", LineColour::Ok, &|it| it.active_controllers)], 2.0),
+        chart("Fenced brokers", vec![line("fenced", LineColour::Warn, &|it| it.fenced)], 2.0),
+        chart(
+            "Incoming records",
+            vec![Line { name: "per second".into(), colour: LineColour::Ok, points, filled: true }],
+            10.0,
+        ),
         chart("Consumer lag", lags.collect(), 20.0),
     ]
 }

@@ -18,7 +18,7 @@ use crate::{
     state::model::RecordId,
     views::widgets::{
         geometry::{Axis, Rect, Wire},
-        log::record::{Chip, Look, Placed, Shape},
+        log::record::{Chip, Placed, Shape, TileStyle},
     },
 };
 
@@ -57,7 +57,7 @@ pub(super) fn log(
     let records = shown.iter().map(|record| (*record, place(record).1, style(record, marked(cx, replica, record))));
     let cut = replica.cut.iter().filter(|record| axis.offsets().contains(&record.offset));
     let cut = cut.filter(|_| truncated(cx, node, &replica.name).is_some()).map(|record| {
-        let chip = Chip { look: Look::Truncated, ..Chip::of(record) };
+        let chip = Chip { look: TileStyle::Truncated, ..Chip::of(record) };
         html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} rect={place(record).1} /> }
     });
     html! { <><div>{ for cut }</div>{ tiles(cx, &replica.name, records.collect(), can_inspect) }</> }

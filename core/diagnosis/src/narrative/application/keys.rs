@@ -24,9 +24,9 @@ impl Narratives {
 
         let previous = keys.insert(entry, partition.partition)?;
         if previous != partition.partition {
-            let mut recent = self.plots.iter_mut().filter(|it| event.at.ms_since(it.began) <= DISCOVERY_MS);
-            let plot = recent.rfind(|it| it.grown.as_ref().is_some_and(|topic| partition.topic == *topic))?;
-            plot.add_symptom(event.at, Symptom::KeyMoved(key.clone()));
+            let mut recent = self.narratives.iter_mut().filter(|it| event.at.ms_since(it.began) <= DISCOVERY_MS);
+            let narrative = recent.rfind(|it| it.grown.as_ref().is_some_and(|topic| partition.topic == *topic))?;
+            narrative.add_symptom(event.at, Symptom::KeyMoved(key.clone()));
         }
         Some(())
     }

@@ -25,7 +25,7 @@ struct Member {
     consumer: NodeId,
     /// The number of locked records in each partition.
     held: SortedMap<TopicPartition, u64>,
-    /// The number of the plot that killed it.
+    /// The number of the narrative that killed it.
     killed_in: Option<u64>,
 }
 
@@ -64,11 +64,11 @@ impl Narratives {
             EventKind::Killed | EventKind::PowerLost if self.application.reads.is_share_consumer(event.node) => {
                 let member =
                     members.iter_mut().rfind(|it| it.consumer == event.node).filter(|it| it.killed_in.is_none())?;
-                let plot = self.plots.iter_mut().rfind(|it| it.silences(event.node))?;
-                member.killed_in = Some(plot.number);
+                let narrative = self.narratives.iter_mut().rfind(|it| it.silences(event.node))?;
+                member.killed_in = Some(narrative.number);
 
                 let records = member.held.values().sum();
-                plot.add_symptom(
+                narrative.add_symptom(
                     event.at,
                     Symptom::Locks { consumer: event.node, change: LockChange::Acquired, records },
                 );
@@ -131,10 +131,10 @@ impl Narratives {
     fn add_lock_change(&mut self, records: &ShareRecords, change: LockChange, at: Time) -> Option<()> {
         let member = self.application.locks.members.iter().rfind(|it| it.id == records.member)?;
         let number = member.killed_in?;
-        let plot = self.plots.iter_mut().rfind(|it| it.number == number)?;
+        let narrative = self.narratives.iter_mut().rfind(|it| it.number == number)?;
 
         // Equal changes add up, so none is dropped as a duplicate. The member's locks limit their number.
-        plot.symptoms.push((at, Symptom::Locks { consumer: member.consumer, change, records: count(records) }));
+        narrative.symptoms.push((at, Symptom::Locks { consumer: member.consumer, change, records: count(records) }));
         Some(())
     }
 }

@@ -19,7 +19,7 @@ pub(super) use self::{
     locks::LockChange,
     resumption::{REPLAY_MS, Resumption},
 };
-use super::{Narratives, plot::Plot};
+use super::{Narratives, facts::NarrativeFacts};
 
 /// The most entries in each table of clients, partitions or keys. Further ones are not followed.
 const MAX_ENTRIES: usize = 4096;
@@ -87,7 +87,7 @@ pub(super) enum TransactionEnd {
 }
 
 impl Narratives {
-    /// Takes each event after it has been added to its plot.
+    /// Takes each event after it has been added to its narrative.
     pub(super) fn observe_application(&mut self, event: &Event) {
         self.observe_reads(event);
         self.observe_retention(event);
@@ -99,7 +99,7 @@ impl Narratives {
     }
 }
 
-impl Plot {
+impl NarrativeFacts {
     pub(super) fn add_symptom(&mut self, at: Time, symptom: Symptom) {
         if self.symptoms.len() < MAX_SYMPTOMS && self.symptoms.iter().all(|(_, known)| *known != symptom) {
             self.symptoms.push((at, symptom));

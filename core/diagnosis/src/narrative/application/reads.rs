@@ -8,7 +8,7 @@ use lab_common::{
 use lab_runtime::trace::{Event, EventKind, GroupEvent};
 
 use super::{
-    MAX_ENTRIES, Narratives, Plot, Symptom,
+    MAX_ENTRIES, NarrativeFacts, Narratives, Symptom,
     progress::{Progress, Span},
 };
 use crate::{
@@ -140,8 +140,8 @@ impl Narratives {
         reads.reader(event.node)?;
         let (_, partitions) = reads.members.get(&event.node).filter(|(_, it)| !it.is_empty())?;
 
-        let plot = self.plots.iter_mut().rfind(|it| it.silences(event.node))?;
-        plot.add_symptom(event.at, Symptom::Unread { consumer: event.node, partitions: partitions.clone() });
+        let narrative = self.narratives.iter_mut().rfind(|it| it.silences(event.node))?;
+        narrative.add_symptom(event.at, Symptom::Unread { consumer: event.node, partitions: partitions.clone() });
         Some(())
     }
 
@@ -155,7 +155,7 @@ impl Narratives {
         let committed = progress.committed;
 
         for old in progress.read(new) {
-            let plot = self.cause_of_repeat(old, new).unwrap_or_else(|| self.begin(new.at).number);
+            let narrative = self.cause_of_repeat(old, new).unwrap_or_else(|| self.begin(new.at).number);
             let harm = Harm {
                 kind: HarmKind::ReadTwice,
                 records: old.end.abs_diff(old.start),
@@ -165,20 +165,25 @@ impl Narratives {
                 partition: Some(partition.clone()),
                 causes: Default::default(),
             };
-            self.harms.add(plot, harm);
+            self.harms.add(narrative, harm);
         }
         Some(())
     }
 
-    /// Returns the number of the plot that interrupted the first reader, or else of the latest one about the second.
+    /// Returns the number of the narrative that interrupted the first reader, or else of the latest one about the second.
     fn cause_of_repeat(&self, old: Span, new: Span) -> Option<u64> {
         let group = self.application.reads.members.get(&new.consumer).map(|(group, _)| group.as_str());
-        let interrupts = |plot: &&Plot| group.is_some() && plot.began >= old.at && plot.silences(old.consumer);
-        let reassigns = |plot: &Plot| {
-            group.is_some() && plot.facts.iter().any(|it| it.event.at >= old.at && group_of(&it.event.kind) == group)
+        let interrupts = |narrative: &&NarrativeFacts| {
+            group.is_some() && narrative.began >= old.at && narrative.silences(old.consumer)
         };
-        let concerns = |plot: &&Plot| reassigns(plot) || (plot.began >= old.at && plot.nodes().contains(&new.consumer));
+        let reassigns = |narrative: &NarrativeFacts| {
+            group.is_some()
+                && narrative.facts.iter().any(|it| it.event.at >= old.at && group_of(&it.event.kind) == group)
+        };
+        let concerns = |narrative: &&NarrativeFacts| {
+            reassigns(narrative) || (narrative.began >= old.at && narrative.nodes().contains(&new.consumer))
+        };
 
-        self.plots.iter().find(interrupts).or_else(|| self.plots.iter().rfind(concerns)).map(|it| it.number)
+        self.narratives.iter().find(interrupts).or_else(|| self.narratives.iter().rfind(concerns)).map(|it| it.number)
     }
 }

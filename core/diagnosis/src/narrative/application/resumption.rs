@@ -8,7 +8,7 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::{Narratives, Plot, Symptom};
+use super::{NarrativeFacts, Narratives, Symptom};
 use crate::cause::{groups::group_of, latest};
 
 /// The time within which a consumer reads a short log after a seek. It first waits for its current fetch to return.
@@ -37,7 +37,7 @@ pub(in crate::narrative) enum Resumption {
 impl Narratives {
     pub(super) fn observe_resumption(&mut self, event: &Event) -> Option<()> {
         let consumer = event.node;
-        let (plot, how) = match &event.kind {
+        let (narrative, how) = match &event.kind {
             // Every rebalance begins a new generation, and the return of a static member needs none (KIP-345).
             EventKind::PartitionsAssigned { group, member, generation, .. } => {
                 let is_assignment = |it: &Event| matches!(it.kind, EventKind::PartitionsAssigned { .. });
@@ -46,35 +46,40 @@ impl Narratives {
                 {
                     return None;
                 }
-                let plot = self.plots.iter_mut().rfind(|it| has_return_of(it, member))?;
-                (plot, Resumption::KeptAssignment { group: group.clone() })
+                let narrative = self.narratives.iter_mut().rfind(|it| has_return_of(it, member))?;
+                (narrative, Resumption::KeptAssignment { group: group.clone() })
             }
             EventKind::Pipeline(PipelineEvent::Restored { partition, records }) => {
                 let group = self.application.reads.group(consumer)?;
                 let changes_group =
                     |it: &Event| group_of(&it.kind) == Some(group) && event.at.ms_since(it.at) <= RESTORATION_MS;
-                let plot = self.plots.iter_mut().rfind(|it| it.facts.iter().any(|it| changes_group(&it.event)))?;
-                (plot, Resumption::Restored { changelog: partition.clone(), records: *records })
+                let narrative =
+                    self.narratives.iter_mut().rfind(|it| it.facts.iter().any(|it| changes_group(&it.event)))?;
+                (narrative, Resumption::Restored { changelog: partition.clone(), records: *records })
             }
             EventKind::RecordsRead { partition, from, to } => {
-                let mut recent = self.plots.iter_mut().rev().take_while(|it| event.at.ms_since(it.began) < REPLAY_MS);
-                let plot = recent.find(|it| rewinds(it, consumer, partition))?;
-                (plot, Resumption::Replayed { partition: partition.clone(), first: *from, last: *to })
+                let mut recent =
+                    self.narratives.iter_mut().rev().take_while(|it| event.at.ms_since(it.began) < REPLAY_MS);
+                let narrative = recent.find(|it| rewinds(it, consumer, partition))?;
+                (narrative, Resumption::Replayed { partition: partition.clone(), first: *from, last: *to })
             }
             _ => return None,
         };
 
-        plot.add_symptom(event.at, Symptom::Resumed { consumer, how });
+        narrative.add_symptom(event.at, Symptom::Resumed { consumer, how });
         Some(())
     }
 }
 
-fn has_return_of(plot: &Plot, id: &str) -> bool {
-    plot.facts.iter().any(|it| matches!(&it.event.kind, EventKind::StaticMemberReturned { member, .. } if member == id))
+fn has_return_of(narrative: &NarrativeFacts, id: &str) -> bool {
+    narrative
+        .facts
+        .iter()
+        .any(|it| matches!(&it.event.kind, EventKind::StaticMemberReturned { member, .. } if member == id))
 }
 
-fn rewinds(plot: &Plot, id: NodeId, name: &TopicPartition) -> bool {
-    let Some(Action::TellConsumer { consumer, command }) = &plot.note else { return false };
+fn rewinds(narrative: &NarrativeFacts, id: NodeId, name: &TopicPartition) -> bool {
+    let Some(Action::TellConsumer { consumer, command }) = &narrative.note else { return false };
     *consumer == id
         && matches!(command, ConsumerCommand::Seek { partition, to: OffsetReset::Earliest } if partition == name)
 }

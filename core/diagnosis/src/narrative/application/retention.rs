@@ -20,7 +20,7 @@ pub(super) struct RetainedLog {
     start_offset: i64,
     has_markers: bool,
     is_cleaned: bool,
-    /// The consumers that were overtaken, each with the number of its plot and the latest time.
+    /// The consumers that were overtaken, each with the number of its narrative and the latest time.
     overtaken: SortedMap<NodeId, (u64, Time)>,
 }
 
@@ -60,8 +60,8 @@ impl Narratives {
                     causes: Default::default(),
                 };
 
-                let plot = self.overtake(event.node, partition, event.at)?;
-                self.harms.add(plot, harm);
+                let narrative = self.overtake(event.node, partition, event.at)?;
+                self.harms.add(narrative, harm);
             }
             EventKind::TopicDeleted { topic } => logs.retain(|partition, _| partition.topic != *topic),
             _ => {}
@@ -69,7 +69,7 @@ impl Narratives {
         Some(())
     }
 
-    /// Returns the number of the plot in which `consumer` is overtaken, and begins it if necessary.
+    /// Returns the number of the narrative in which `consumer` is overtaken, and begins it if necessary.
     fn overtake(&mut self, consumer: NodeId, partition: &TopicPartition, at: Time) -> Option<u64> {
         let known = self.application.retention.get_mut(partition)?.overtaken.get_mut(&consumer);
         if let Some((number, last)) = known.filter(|(_, last)| at.ms_since(*last) <= RECURRENCE_MS) {
@@ -77,9 +77,9 @@ impl Narratives {
             return Some(*number);
         }
 
-        let plot = self.begin(at);
-        plot.add_symptom(at, Symptom::Overtaken { consumer, partition: partition.clone() });
-        let number = plot.number;
+        let narrative = self.begin(at);
+        narrative.add_symptom(at, Symptom::Overtaken { consumer, partition: partition.clone() });
+        let number = narrative.number;
         self.application.retention.get_mut(partition)?.overtaken.insert(consumer, (number, at));
         Some(number)
     }

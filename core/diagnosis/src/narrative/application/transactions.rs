@@ -8,7 +8,7 @@ use lab_common::{
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::trace::{Event, EventKind, TransactionEvent};
 
-use super::{IN_FLIGHT_MS, MAX_ENTRIES, Narratives, Plot, Symptom, TransactionEnd};
+use super::{IN_FLIGHT_MS, MAX_ENTRIES, NarrativeFacts, Narratives, Symptom, TransactionEnd};
 use crate::narrative::{Harm, HarmKind, push_bounded};
 
 const MAX_REQUESTS: usize = 64;
@@ -35,7 +35,7 @@ struct Transaction {
     appended: u64,
     acknowledged: u64,
     partitions: SortedSet<TopicPartition>,
-    /// The plot whose fault silenced the producer.
+    /// The narrative whose fault silenced the producer.
     abandoned_in: Option<u64>,
     has_restarted: bool,
     /// Whether the coordinator has received the producer's EndTxn request.
@@ -83,15 +83,15 @@ impl Transactions {
 }
 
 impl Transaction {
-    fn abandon(&self, producer: NodeId, plot: &mut Plot, at: Time) {
-        plot.symptoms.retain(|(_, it)| *it != Symptom::NoTransaction(producer));
-        plot.add_symptom(at, Symptom::TransactionAbandoned { producer, transactional_id: self.id.clone() });
-        self.add_partitions(plot, at);
+    fn abandon(&self, producer: NodeId, narrative: &mut NarrativeFacts, at: Time) {
+        narrative.symptoms.retain(|(_, it)| *it != Symptom::NoTransaction(producer));
+        narrative.add_symptom(at, Symptom::TransactionAbandoned { producer, transactional_id: self.id.clone() });
+        self.add_partitions(narrative, at);
     }
 
-    fn add_partitions(&self, plot: &mut Plot, at: Time) {
+    fn add_partitions(&self, narrative: &mut NarrativeFacts, at: Time) {
         for partition in self.partitions.iter() {
-            plot.add_symptom(at, Symptom::TransactionWrote(partition.clone()));
+            narrative.add_symptom(at, Symptom::TransactionWrote(partition.clone()));
         }
     }
 }
@@ -133,12 +133,12 @@ impl Narratives {
             }
             EventKind::Killed | EventKind::PowerLost | EventKind::Paused => {
                 let transaction = transactions.get_mut(&event.node)?;
-                let plot = self.plots.iter_mut().rfind(|it| it.silences(event.node))?;
+                let narrative = self.narratives.iter_mut().rfind(|it| it.silences(event.node))?;
 
-                transaction.abandoned_in = Some(plot.number);
+                transaction.abandoned_in = Some(narrative.number);
                 match transaction.opened {
-                    Some(_) => transaction.abandon(event.node, plot, event.at),
-                    None => plot.add_symptom(event.at, Symptom::NoTransaction(event.node)),
+                    Some(_) => transaction.abandon(event.node, narrative, event.at),
+                    None => narrative.add_symptom(event.at, Symptom::NoTransaction(event.node)),
                 }
             }
             EventKind::Transaction(TransactionEvent::Logged { transactional_id, state, .. }) => {
@@ -149,7 +149,11 @@ impl Narratives {
 
                     // A Produce request that was in flight at the fault can still open a transaction (KIP-890).
                     let number = transaction.abandoned_in?;
-                    transaction.abandon(producer, self.plots.iter_mut().rfind(|it| it.number == number)?, event.at);
+                    transaction.abandon(
+                        producer,
+                        self.narratives.iter_mut().rfind(|it| it.number == number)?,
+                        event.at,
+                    );
                 } else if transaction.opened.is_some() {
                     let next = Transaction { id: transactional_id.clone(), ..Transaction::default() };
                     let ended = std::mem::replace(transaction, next);
@@ -164,9 +168,9 @@ impl Narratives {
     /// The coordinator aborts on its own in `TransactionCoordinator.handleInitProducerId` and `abortTimedOutTransactions`.
     fn end_transaction(&mut self, producer: NodeId, ended: &Transaction, is_abort: bool, at: Time) -> Option<()> {
         let number = ended.abandoned_in.or_else(|| self.cut_since(producer, ended.opened?))?;
-        let plot = self.plots.iter_mut().rfind(|it| it.number == number)?;
+        let narrative = self.narratives.iter_mut().rfind(|it| it.number == number)?;
         let is_silent =
-            ended.abandoned_in.is_some() && plot.repaired.is_none() && at.ms_since(plot.began) > IN_FLIGHT_MS;
+            ended.abandoned_in.is_some() && narrative.repaired.is_none() && at.ms_since(narrative.began) > IN_FLIGHT_MS;
 
         let Transactions { requests, claimed, .. } = &self.application.transactions;
         let end = if !is_abort || ended.is_ending {
@@ -186,9 +190,9 @@ impl Narratives {
             return None;
         }
 
-        plot.add_symptom(at, Symptom::TransactionEnded { producer, end });
+        narrative.add_symptom(at, Symptom::TransactionEnded { producer, end });
         if end != TransactionEnd::Producer {
-            ended.add_partitions(plot, at);
+            ended.add_partitions(narrative, at);
             let harm = Harm {
                 kind: HarmKind::Aborted,
                 records: ended.appended.max(ended.acknowledged),
@@ -203,10 +207,10 @@ impl Narratives {
         Some(())
     }
 
-    /// Returns the number of the latest plot that cut a link of `producer`, unless it was healed before `since`.
+    /// Returns the number of the latest narrative that cut a link of `producer`, unless it was healed before `since`.
     fn cut_since(&self, producer: NodeId, since: Time) -> Option<u64> {
         let cuts = |it: &Event| matches!(it.kind, EventKind::LinkCut { a, b, .. } if a == producer || b == producer);
-        let mut standing = self.plots.iter().filter(|it| it.repaired.is_none_or(|at| at > since));
+        let mut standing = self.narratives.iter().filter(|it| it.repaired.is_none_or(|at| at > since));
         standing.rfind(|it| it.actions.iter().any(cuts)).map(|it| it.number)
     }
 }

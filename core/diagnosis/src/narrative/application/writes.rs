@@ -41,13 +41,13 @@ impl Narratives {
     }
 
     fn resume_writes(&mut self, partition: &TopicPartition, since: Time, at: Time) {
-        let mut meanwhile = self.plots.iter_mut().rev().take_while(|it| it.began >= since.plus_ms(STALLED_MS));
-        if let Some(plot) = meanwhile.find(|it| it.is_repair || it.facts.iter().any(|it| it.sets_min_isr()))
-            && at.ms_since(plot.began) <= RECOVERY_MS
-            && !plot.nodes().iter().any(|it| self.application.reads.is_consumer(*it))
-            && !plot.symptoms.iter().any(|(_, it)| matches!(it, Symptom::WritesResumed(_)))
+        let mut meanwhile = self.narratives.iter_mut().rev().take_while(|it| it.began >= since.plus_ms(STALLED_MS));
+        if let Some(narrative) = meanwhile.find(|it| it.is_repair || it.facts.iter().any(|it| it.sets_min_isr()))
+            && at.ms_since(narrative.began) <= RECOVERY_MS
+            && !narrative.nodes().iter().any(|it| self.application.reads.is_consumer(*it))
+            && !narrative.symptoms.iter().any(|(_, it)| matches!(it, Symptom::WritesResumed(_)))
         {
-            plot.add_symptom(at, Symptom::WritesResumed(partition.clone()));
+            narrative.add_symptom(at, Symptom::WritesResumed(partition.clone()));
         }
     }
 }

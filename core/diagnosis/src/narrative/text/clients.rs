@@ -3,17 +3,17 @@
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{trace::EventKind, view::ClusterView};
 
-use super::{Plot, Step, Tone, words};
+use super::{NarrativeFacts, Step, Tone, words};
 
-/// Returns what a consumer cannot fetch while the link that `plot` cut stays cut.
-pub(super) fn cut_off(plot: &Plot, view: &ClusterView) -> Option<Step> {
-    let [action] = &plot.actions[..] else { return None };
+/// Returns what a consumer cannot fetch while the link that `narrative` cut stays cut.
+pub(super) fn cut_off(narrative: &NarrativeFacts, view: &ClusterView) -> Option<Step> {
+    let [action] = &narrative.actions[..] else { return None };
     let EventKind::LinkCut { a, b, .. } = action.kind else { return None };
     view.links.iter().find(|link| link.cut && [(a, b), (b, a)].contains(&(link.a, link.b)))?;
 
     let (client, broker) = if view.node(a).is_some() { (b, a) } else { (a, b) };
     let text = waiting_reads(view, client, broker)?;
-    Some(Step { at: plot.began, event: None, part: words::part(view, client), text, tone: Tone::Bad })
+    Some(Step { at: narrative.began, event: None, part: words::part(view, client), text, tone: Tone::Bad })
 }
 
 fn waiting_reads(view: &ClusterView, client: NodeId, broker: NodeId) -> Option<String> {

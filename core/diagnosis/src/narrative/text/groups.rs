@@ -6,13 +6,13 @@ use lab_runtime::{
     view::{Action, ClusterView, PositionView, ProcessState},
 };
 
-use super::{Effect, Fact, Plot, Step, Telling, Tone, WIDTH, words};
+use super::{Effect, Fact, NarrativeFacts, NarrativeWriter, Step, Tone, WIDTH, words};
 use crate::{
     cause::groups::group_of,
-    narrative::{plot::Detail, rebalance::Move},
+    narrative::{facts::Detail, rebalance::Move},
 };
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     pub(super) fn revocation(&self, alike: &[&Fact]) -> Option<Step> {
         let fact = alike.last()?;
         let mut names = alike.iter().filter_map(|it| Some(self.view.known(it.event.node)?.1.to_owned()));
@@ -82,8 +82,8 @@ pub(super) fn membership(alike: &[&Fact]) -> Option<Step> {
 }
 
 /// Tells the current lag of a consumer whose speed the user changed, for as long as it has that speed.
-pub(super) fn lag(plot: &Plot, view: &ClusterView) -> Option<Step> {
-    let Some(Action::TellConsumer { consumer, command: ConsumerCommand::Processing { ms } }) = plot.note else {
+pub(super) fn lag(narrative: &NarrativeFacts, view: &ClusterView) -> Option<Step> {
+    let Some(Action::TellConsumer { consumer, command: ConsumerCommand::Processing { ms } }) = narrative.note else {
         return None;
     };
     let consumer =
@@ -100,7 +100,7 @@ pub(super) fn lag(plot: &Plot, view: &ClusterView) -> Option<Step> {
 
     let text = format!("Its lag is now {}.", words::count(lag, "record"));
     let tone = if ms > 0 && lag > 0 { Tone::Bad } else { Tone::Plain };
-    Some(Step { at: plot.began, event: None, part: words::part(view, consumer.id), text, tone })
+    Some(Step { at: narrative.began, event: None, part: words::part(view, consumer.id), text, tone })
 }
 
 /// Lists `moves` by their old and new owner. It names up to `named` partitions for each pair, and counts more.

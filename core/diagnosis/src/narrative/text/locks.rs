@@ -2,10 +2,10 @@
 
 use lab_common::{id::NodeId, time::Time};
 
-use super::{Step, Symptom, Telling, Tone, words};
+use super::{NarrativeWriter, Step, Symptom, Tone, words};
 use crate::narrative::application::{IN_FLIGHT_MS, LockChange};
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     /// Returns the steps up to the release of the locks.
     pub(super) fn locks(&self) -> impl Iterator<Item = Step> {
         self.lock_steps(&[LockChange::Acquired, LockChange::SessionClosed, LockChange::Expired])
@@ -15,7 +15,13 @@ impl Telling<'_> {
         let idle = self.lock_holders().into_iter().filter(|it| self.held(*it) == 0).map(|consumer| {
             let name = words::client(self.view, consumer);
             let text = format!("{name} held no record locks, so no record waits for it.");
-            Step { at: self.plot.began, event: None, part: words::part(self.view, consumer), text, tone: Tone::Good }
+            Step {
+                at: self.narrative.began,
+                event: None,
+                part: words::part(self.view, consumer),
+                text,
+                tone: Tone::Good,
+            }
         });
         idle.chain(self.lock_steps(&[LockChange::Archived, LockChange::Redelivered]))
     }

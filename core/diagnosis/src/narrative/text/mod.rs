@@ -1,4 +1,4 @@
-//! Puts a plot into words: chooses its steps, and orders them by time.
+//! Puts a narrative into words: chooses its steps, and orders them by time.
 
 mod opening;
 
@@ -26,9 +26,9 @@ use super::{
     Harm, HarmKind, Narrative, Narratives, Step,
     application::Symptom,
     blockage::{self, Blockage},
+    facts::{Effect, Fact, NarrativeFacts},
     harm::HarmLog,
-    ledger::Ledger,
-    plot::{Effect, Fact, Plot},
+    ledger::LossLedger,
 };
 use crate::{Tone, status::groups::unaware};
 
@@ -41,65 +41,65 @@ const LINGER_MS: u64 = 60_000;
 /// The time within which a running broker learns of its election, or a consumer of its assignment.
 const HANDOVER_MS: u64 = 500;
 
-/// A plot as far as it has come at the time of `view`.
-struct Telling<'a> {
-    plot: &'a Plot,
-    later: &'a [Plot],
+/// Writes a narrative as far as it has come at the time of `view`.
+struct NarrativeWriter<'a> {
+    narrative: &'a NarrativeFacts,
+    later: &'a [NarrativeFacts],
     facts: Vec<&'a Fact>,
-    /// The events of all plots that the causal rules search, including those after `view`.
+    /// The events of all narratives that the causal rules search, including those after `view`.
     events: &'a [Event],
     harms: &'a HarmLog,
-    ledger: &'a Ledger,
+    ledger: &'a LossLedger,
     view: &'a ClusterView,
     focus: &'a TopicPartition,
 }
 
-/// Tells the plot at `index`, which caused `blockages`. A fault that still holds up a client stays in view.
+/// Tells the narrative at `index`, which caused `blockages`. A fault that still holds up a client stays in view.
 pub(super) fn tell(
-    narratives: &Narratives,
+    all: &Narratives,
     index: usize,
     mut blockages: Vec<&Blockage>,
     view: &ClusterView,
     focus: &TopicPartition,
 ) -> Option<Narrative> {
-    let Narratives { plots, events, ledger, harms, .. } = narratives;
-    let (plot, later) = plots[index..].split_first()?;
-    let facts = plot.facts.iter().filter(|fact| fact.event.at <= view.at).collect();
-    let telling = Telling { plot, later, facts, events, harms, ledger, view, focus };
+    let Narratives { narratives, events, ledger, harms, .. } = all;
+    let (narrative, later) = narratives[index..].split_first()?;
+    let facts = narrative.facts.iter().filter(|fact| fact.event.at <= view.at).collect();
+    let writer = NarrativeWriter { narrative, later, facts, events, harms, ledger, view, focus };
 
-    let mut harms = harms.totals(Some(plot.number), plot.began..=view.at);
-    let ended = harms.iter().map(|it| it.at).fold(telling.ended(), Time::max);
-    let lasting = groups::lag(plot, view).or_else(|| clients::cut_off(plot, view));
-    let lasting = lasting.filter(|_| !later.iter().any(|it| it.began <= view.at && it.repeats(plot)));
+    let mut harms = harms.totals(Some(narrative.number), narrative.began..=view.at);
+    let ended = harms.iter().map(|it| it.at).fold(writer.ended(), Time::max);
+    let lasting = groups::lag(narrative, view).or_else(|| clients::cut_off(narrative, view));
+    let lasting = lasting.filter(|_| !later.iter().any(|it| it.began <= view.at && it.repeats(narrative)));
     let is_blocked = !blockages.is_empty();
     let is_current = view.at.ms_since(ended) <= LINGER_MS
         || is_blocked
         || lasting.as_ref().is_some_and(|it| it.tone == Tone::Bad)
-        || telling.awaits_abort()
-        || telling.is_overtaken();
+        || writer.awaits_abort()
+        || writer.is_overtaken();
     if !is_current {
         return None;
     }
 
-    if let Some(named) = blockages.iter().position(|it| it.partition == *telling.led().unwrap_or(focus)) {
+    if let Some(named) = blockages.iter().position(|it| it.partition == *writer.led().unwrap_or(focus)) {
         blockages.swap(0, named);
     }
-    harms.extend(blockage::harm(&blockages, plots, view));
+    harms.extend(blockage::harm(&blockages, narratives, view));
 
-    let mut steps = telling.course(lasting, is_blocked);
-    let endings = telling.moved_keys().into_iter().chain(telling.clean_handover()).chain(telling.lock_endings());
-    for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))).chain(telling.outcomes(&harms)) {
+    let mut steps = writer.course(lasting, is_blocked);
+    let endings = writer.moved_keys().into_iter().chain(writer.clean_handover()).chain(writer.lock_endings());
+    for ending in endings.chain(harms.iter().filter_map(|it| writer.harm(it))).chain(writer.outcomes(&harms)) {
         steps.push(Step { at: steps.last().map_or(ending.at, |last| last.at.max(ending.at)), ..ending });
     }
     // A loss matters most, so it remains the last step.
-    let loss = telling.loss();
-    if let Some(step) = loss.as_ref().zip(steps.last()).map(|(loss, last)| telling.loss_step(loss, last)) {
+    let loss = writer.loss();
+    if let Some(step) = loss.as_ref().zip(steps.last()).map(|(loss, last)| writer.loss_step(loss, last)) {
         steps.push(step);
     }
-    if let Some(fenced) = telling.fencing_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
+    if let Some(fenced) = writer.fencing_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
         steps.truncate(fenced + 1);
     }
-    if let Some(settled) = telling.sync_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
+    if let Some(settled) = writer.sync_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
         steps.truncate(settled);
     }
     for step in &mut steps {
@@ -107,15 +107,15 @@ pub(super) fn tell(
     }
 
     let harms = loss.into_iter().chain(harms).collect();
-    (!steps.is_empty()).then(|| Narrative { steps, subject: telling.subject(), harms, is_over: telling.is_over() })
+    (!steps.is_empty()).then(|| Narrative { steps, subject: writer.subject(), harms, is_over: writer.is_over() })
 }
 
-impl<'a> Telling<'a> {
+impl<'a> NarrativeWriter<'a> {
     /// Returns the steps before the ending, in order of time.
     fn course(&self, lasting: Option<Step>, is_blocked: bool) -> Vec<Step> {
         let insert = |steps: &mut Vec<Step>, mut step: Step| {
             // The clocks of a real cluster's processes differ slightly.
-            step.at = step.at.max(self.plot.began);
+            step.at = step.at.max(self.narrative.began);
             steps.insert(steps.partition_point(|it| it.at <= step.at), step);
         };
 
@@ -192,7 +192,7 @@ impl<'a> Telling<'a> {
 
     /// Returns the time of the latest fact or symptom.
     fn ended(&self) -> Time {
-        let last = self.facts.last().map_or(self.plot.began, |it| it.event.at);
+        let last = self.facts.last().map_or(self.narrative.began, |it| it.event.at);
         self.symptoms().map(|(at, _)| *at).fold(last, Time::max)
     }
 

@@ -7,18 +7,18 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::{Step, Telling, Tone, WIDTH, words};
+use super::{NarrativeWriter, Step, Tone, WIDTH, words};
 use crate::cause::{admin_command, faults};
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     pub(super) fn opening(&self) -> Option<Step> {
-        let actions = &self.plot.actions[..self.plot.actions.partition_point(|it| it.at <= self.view.at)];
+        let actions = &self.narrative.actions[..self.narrative.actions.partition_point(|it| it.at <= self.view.at)];
         let (part, text) = match actions.first() {
             None => self.noted()?,
             Some(first) => self.isolation(actions).unwrap_or_else(|| (self.part(first), self.actions(actions))),
         };
         let event = actions.first().map(|it| it.id);
-        Some(Step { at: self.plot.began, event, part, text: text + ".", tone: Tone::Plain })
+        Some(Step { at: self.narrative.began, event, part, text: text + ".", tone: Tone::Plain })
     }
 
     fn part(&self, action: &Event) -> String {
@@ -31,7 +31,7 @@ impl Telling<'_> {
             }
             (_, Some(AdminCommand::Config { topic, .. })) => return format!("partition:{topic}-0"),
             (EventKind::LinkCut { a, .. } | EventKind::LinkSlowed { a, .. } | EventKind::LinkHealed { a, .. }, _) => *a,
-            (EventKind::LinksHealed, _) => self.plot.reconnected.unwrap_or(action.node),
+            (EventKind::LinksHealed, _) => self.narrative.reconnected.unwrap_or(action.node),
             _ => action.node,
         };
         words::part(self.view, node)
@@ -45,10 +45,10 @@ impl Telling<'_> {
         let is_one_kind = actions.iter().all(|it| it.kind == first.kind);
 
         let phrases: Option<Vec<String>> = actions.iter().map(|it| self.phrase(it)).collect();
-        let Some(phrases) = phrases.filter(|_| self.plot.is_by_user) else {
+        let Some(phrases) = phrases.filter(|_| self.narrative.is_by_user) else {
             return with_others(first.text(self.view), actions.len() - 1);
         };
-        let text = match (&self.plot.note, verb(&first.kind)) {
+        let text = match (&self.narrative.note, verb(&first.kind)) {
             (Some(Action::LoseRack { rack }), _) if is_one_kind => {
                 format!("You cut the power of rack {rack}: {}", self.names(&mut actions.iter().map(|it| it.node)))
             }
@@ -87,7 +87,7 @@ impl Telling<'_> {
         if is_repair {
             let others = self.names(&mut links.iter().flatten().copied().filter(|it| *it != node));
             let text = format!("You reconnected {} to {others}", self.view.name(node));
-            return self.plot.is_by_user.then(|| (words::part(self.view, node), text));
+            return self.narrative.is_by_user.then(|| (words::part(self.view, node), text));
         }
 
         let rest = if self.view.nodes.iter().all(|server| links.iter().any(|link| link.contains(&server.id))) {
@@ -95,7 +95,7 @@ impl Telling<'_> {
         } else {
             format!(" from {}", self.names(&mut links.iter().flatten().copied().filter(|it| *it != node)))
         };
-        let actor = if self.plot.is_by_user { "You" } else { "A network fault" };
+        let actor = if self.narrative.is_by_user { "You" } else { "A network fault" };
         Some((words::part(self.view, node), format!("{actor} isolated {}{rest}", self.view.name(node))))
     }
 
@@ -114,8 +114,8 @@ impl Telling<'_> {
 
     /// Returns what `node` was when the fault hit it, as in ", the leader of orders-2".
     fn role(&self, node: NodeId) -> String {
-        let led: Vec<_> = self.plot.led.iter().filter(|(_, leader)| *leader == node).map(|(it, _)| it).collect();
-        match self.plot.active_controller {
+        let led: Vec<_> = self.narrative.led.iter().filter(|(_, leader)| *leader == node).map(|(it, _)| it).collect();
+        match self.narrative.active_controller {
             _ if !led.is_empty() => format!(", the leader of {}", words::partitions(&led, 2)),
             Some(active) if active == node => ", the active controller".into(),
             Some(_) if self.view.kind(node) == Some(NodeKind::Controller) => ", a standby".into(),
@@ -158,7 +158,7 @@ impl Telling<'_> {
 
     /// Describes an action that has no event.
     fn noted(&self) -> Option<(String, String)> {
-        let (node, before, after) = match self.plot.note.as_ref()? {
+        let (node, before, after) = match self.narrative.note.as_ref()? {
             Action::CreateTopic { topic, .. } => {
                 return Some((format!("partition:{topic}-0"), format!("You asked for a new topic, {topic}")));
             }

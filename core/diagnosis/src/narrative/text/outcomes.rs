@@ -6,21 +6,21 @@ use lab_runtime::{
     view::{Action, ProcessState, RemoteStorageFault},
 };
 
-use super::{Effect, Harm, HarmKind, Step, Symptom, Telling, Tone, blockage, words};
+use super::{Effect, Harm, HarmKind, NarrativeWriter, Step, Symptom, Tone, blockage, words};
 use crate::{
     cluster::{leader_log, serves},
     narrative::application::{MAX_SYMPTOMS, REPLAY_MS, Resumption},
     status::{security, tiered},
 };
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     pub(super) fn outcomes(&self, harms: &[Harm]) -> Vec<Step> {
         let mut steps = Vec::from_iter(self.resumptions().find_map(|(consumer, how)| self.resumption(consumer, how)));
         steps.extend(self.exactly_once(harms));
 
         // These describe the present, which a later action may have changed.
         let is_latest = self.later.iter().all(|it| it.began > self.view.at || (!it.is_by_user && it.note.is_none()));
-        if is_latest && (self.plot.is_by_user || self.plot.note.is_some()) {
+        if is_latest && (self.narrative.is_by_user || self.narrative.note.is_some()) {
             steps.extend(
                 [self.single_replica(), self.denial(), self.throttle(), self.upload_backlog()].into_iter().flatten(),
             );
@@ -54,8 +54,8 @@ impl Telling<'_> {
             }
             Resumption::Replayed { partition, .. } => {
                 // The count is complete only once the replay is over, and if every read was kept.
-                let is_complete =
-                    self.view.at.ms_since(self.plot.began) >= REPLAY_MS && self.plot.symptoms.len() < MAX_SYMPTOMS;
+                let is_complete = self.view.at.ms_since(self.narrative.began) >= REPLAY_MS
+                    && self.narrative.symptoms.len() < MAX_SYMPTOMS;
                 leader_log(self.view, partition)?.cleaned_to.filter(|_| is_complete)?;
 
                 let (records, last) = self.replayed();
@@ -107,7 +107,7 @@ impl Telling<'_> {
 
     fn denial(&self) -> Option<Step> {
         let removes_acl = |line: &str| line.starts_with("kafka-acls") && line.contains("--remove");
-        self.plot.actions.iter().find(|it| matches!(&it.kind, EventKind::Typed { line } if removes_acl(line)))?;
+        self.narrative.actions.iter().find(|it| matches!(&it.kind, EventKind::Typed { line } if removes_acl(line)))?;
         let client = self.view.clients.iter().find(|it| security::access(it).is_denied)?;
 
         let access = security::access(client);
@@ -118,7 +118,7 @@ impl Telling<'_> {
 
     /// A quota delays only the clients that share it (KIP-13).
     fn throttle(&self) -> Option<Step> {
-        let Some(Action::Load { producer: Some(id), .. }) = self.plot.note else { return None };
+        let Some(Action::Load { producer: Some(id), .. }) = self.narrative.note else { return None };
         let producers = || self.view.producers().filter(|it| it.process == ProcessState::Alive);
         let name = &producers().find(|it| it.id == id && it.access.throttle_ms > 0)?.name;
 
@@ -132,7 +132,7 @@ impl Telling<'_> {
     fn upload_backlog(&self) -> Option<Step> {
         let fault = RemoteStorageFault::Cut;
         self.view.remote_storage.as_ref().filter(|it| it.fault == fault)?;
-        self.plot.actions.iter().find(|it| it.kind == EventKind::RemoteStorageFault { fault })?;
+        self.narrative.actions.iter().find(|it| it.kind == EventKind::RemoteStorageFault { fault })?;
         let log = tiered::leaders(self.view).find(|it| it.tiered.as_ref().is_some_and(|it| it.backlog_segments > 0))?;
 
         let text =
@@ -141,6 +141,6 @@ impl Telling<'_> {
     }
 
     fn ending(&self, part: String, text: String, tone: Tone) -> Step {
-        Step { at: self.plot.began, event: None, part, text, tone }
+        Step { at: self.narrative.began, event: None, part, text, tone }
     }
 }

@@ -3,9 +3,9 @@
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::trace::{ElectionBasis, ElectionTrigger, EventKind};
 
-use super::{Effect, Fact, Step, Telling, Tone, words};
+use super::{Effect, Fact, NarrativeWriter, Step, Tone, words};
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     pub(super) fn leadership(&self, alike: &[&Fact]) -> Option<Step> {
         let named = self.led().unwrap_or(self.focus);
         let fact = alike.iter().rfind(|it| it.event.kind.partition() == Some(named)).or(alike.last())?;

@@ -3,13 +3,13 @@
 use lab_common::id::NodeId;
 use lab_runtime::trace::EventKind;
 
-use super::{Effect, Fact, Step, Telling, Tone, words};
-use crate::narrative::plot::Detail;
+use super::{Effect, Fact, NarrativeWriter, Step, Tone, words};
+use crate::narrative::facts::Detail;
 
 /// Voters whose timers expire within this time have timed out together.
 const TOGETHER_MS: u64 = 20;
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     pub(super) fn quorum(&self, alike: &[&Fact]) -> Option<Step> {
         let last = alike.last()?;
         let fact = if matches!(last.effect, Effect::TimedOut | Effect::Resigned | Effect::Candidacy) {
@@ -52,7 +52,9 @@ impl Telling<'_> {
                 // The leader responds to all fetches when it appends a record, which restarts every follower's
                 // timer (`FollowerState.resetFetchTimeoutForSuccessfulFetch`).
                 let together = || timed_out().filter(|it| it.at.ms_since(first.at) <= TOGETHER_MS).map(|it| it.node);
-                if together().count() > 1 && self.plot.active_controller.is_some_and(|it| self.plot.silences(it)) {
+                if together().count() > 1
+                    && self.narrative.active_controller.is_some_and(|it| self.narrative.silences(it))
+                {
                     let who = controllers(&mut together());
                     format!("{who} timed out together, because the fetch timeout is not randomized")
                 } else {

@@ -9,17 +9,17 @@ use lab_runtime::{
     view::PartitionView,
 };
 
-use super::{Effect, Step, Telling, Tone, blockage};
+use super::{Effect, NarrativeWriter, Step, Tone, blockage};
 use crate::cause::{faults, latest};
 
 /// The time within which a broker that nothing holds up is registered after its start, or elected after its unfencing.
 const PROMPT_MS: u64 = 500;
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     /// The controller rejects a new incarnation while the previous one has a session
     /// (`ClusterControlManager.registerBroker`).
     pub(super) fn old_session(&self) -> Option<Step> {
-        self.plot.actions.iter().filter(|it| it.kind == EventKind::Started).find_map(|start| {
+        self.narrative.actions.iter().filter(|it| it.kind == EventKind::Started).find_map(|start| {
             let broker = start.node;
             self.view.kind(broker).filter(|it| matches!(it, NodeKind::Broker | NodeKind::Combined))?;
             let (at, events) = self.shortly_after(start)?;

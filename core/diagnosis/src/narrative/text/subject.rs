@@ -7,27 +7,27 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::{Effect, Symptom, Telling};
+use super::{Effect, NarrativeWriter, Symptom};
 use crate::{
     Subject,
     cause::{admin_command, groups::group_of},
 };
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     /// The action decides where it can, so that later effects do not change the subject.
     pub(super) fn subject(&self) -> Option<Subject> {
-        if let Some((_, Symptom::Overtaken { partition, .. })) = self.plot.symptoms.first() {
+        if let Some((_, Symptom::Overtaken { partition, .. })) = self.narrative.symptoms.first() {
             return Some(Subject::Partition(partition.clone()));
         }
 
-        let nodes = self.plot.nodes();
+        let nodes = self.narrative.nodes();
         let group = self.view.consumers().filter(|it| nodes.contains(&it.id)).find_map(|it| it.group_id.clone());
-        let has_active_controller = self.plot.active_controller.is_some_and(|it| self.plot.silences(it));
+        let has_active_controller = self.narrative.active_controller.is_some_and(|it| self.narrative.silences(it));
 
         (self.held_back().or_else(|| self.led()).cloned().map(Subject::Partition))
             .or(group.map(Subject::Group))
             .or(has_active_controller.then_some(Subject::Quorum))
-            .or_else(|| self.requested(self.plot.actions.first()?))
+            .or_else(|| self.requested(self.narrative.actions.first()?))
             .or_else(|| self.affects_focus(&nodes).then(|| Subject::Partition(self.focus.clone())))
             .or_else(|| self.first_affected())
     }
@@ -35,8 +35,8 @@ impl Telling<'_> {
     /// Returns the partition to name, of those that the faulty brokers led.
     pub(super) fn led(&self) -> Option<&TopicPartition> {
         // A node that is isolated is the faulty end of its links.
-        let is_silenced = self.plot.nodes().iter().any(|it| self.plot.silences(*it));
-        let led = self.plot.led.iter().filter(|(_, leader)| !is_silenced || self.plot.silences(*leader));
+        let is_silenced = self.narrative.nodes().iter().any(|it| self.narrative.silences(*it));
+        let led = self.narrative.led.iter().filter(|(_, leader)| !is_silenced || self.narrative.silences(*leader));
         led.map(|(partition, _)| partition).max_by_key(|it| *it == self.focus)
     }
 
@@ -54,14 +54,14 @@ impl Telling<'_> {
             AdminCommand::Reassign { partition, .. } | AdminCommand::Elect { partition } => {
                 Some(Subject::Partition(partition))
             }
-            AdminCommand::Grow { .. } => self.plot.group.clone().map(Subject::Group),
+            AdminCommand::Grow { .. } => self.narrative.group.clone().map(Subject::Group),
             _ => None,
         }
     }
 
     fn affects_focus(&self, nodes: &[NodeId]) -> bool {
         let is_replica = |node: &NodeId| self.ledger.partitions.get(self.focus).is_some_and(|it| it.has_replica(*node));
-        let is_new = matches!(self.plot.note, Some(Action::AddBroker { .. }));
+        let is_new = matches!(self.narrative.note, Some(Action::AddBroker { .. }));
         (!is_new && nodes.iter().any(is_replica)) || self.view.producers().any(|it| nodes.contains(&it.id))
     }
 

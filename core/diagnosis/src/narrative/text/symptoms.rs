@@ -2,16 +2,16 @@
 
 use lab_common::time::Time;
 
-use super::{Harm, HarmKind, Step, Symptom, Telling, Tone, WIDTH, words};
+use super::{Harm, HarmKind, NarrativeWriter, Step, Symptom, Tone, WIDTH, words};
 use crate::{
     cause::groups::group_of,
     cluster::is_running,
     narrative::application::{IN_FLIGHT_MS, TransactionEnd},
 };
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     pub(super) fn symptoms(&self) -> impl Iterator<Item = &(Time, Symptom)> {
-        self.plot.symptoms.iter().filter(|(at, _)| *at <= self.view.at)
+        self.narrative.symptoms.iter().filter(|(at, _)| *at <= self.view.at)
     }
 
     /// Returns the steps of a symptom that is told at its own time, and not as the ending.
@@ -66,7 +66,7 @@ impl Telling<'_> {
             }
             // Good news would distract from a loss.
             Symptom::WritesResumed(partition) if self.loss().is_none() => {
-                let delay = words::duration(at.ms_since(self.plot.began));
+                let delay = words::duration(at.ms_since(self.narrative.began));
                 let text = format!("Writes resumed after {delay}, starting with {partition}.");
                 vec![Step { at, event: None, part: format!("partition:{partition}"), text, tone: Tone::Good }]
             }
@@ -87,7 +87,7 @@ impl Telling<'_> {
         };
 
         // A growing count keeps its time, so that it is announced once and does not displace later narratives.
-        let at = self.harms.first(self.plot.number, harm.kind).unwrap_or(harm.at);
+        let at = self.harms.first(self.narrative.number, harm.kind).unwrap_or(harm.at);
         Some(Step { at, event: None, part, text: harm.text(self.view), tone: Tone::Bad })
     }
 
@@ -96,7 +96,7 @@ impl Telling<'_> {
         let group = self.facts.iter().find_map(|it| group_of(&it.event.kind))?;
 
         // This fault may have contributed to duplicates that another narrative tells.
-        let harms = self.harms.totals(None, self.plot.began..=self.view.at);
+        let harms = self.harms.totals(None, self.narrative.began..=self.view.at);
         let step = Step {
             at: *at,
             event: None,
@@ -109,7 +109,7 @@ impl Telling<'_> {
 
     /// Names the keys that have changed partition so far, once the rebalance has been told.
     pub(super) fn moved_keys(&self) -> Option<Step> {
-        let topic = self.plot.grown.as_ref().filter(|_| !self.awaits_rebalance())?;
+        let topic = self.narrative.grown.as_ref().filter(|_| !self.awaits_rebalance())?;
         let moved = || {
             self.symptoms().filter_map(|(at, it)| if let Symptom::KeyMoved(key) = it { Some((*at, key)) } else { None })
         };

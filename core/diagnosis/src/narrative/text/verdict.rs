@@ -6,14 +6,14 @@ use lab_runtime::{
     view::ProcessState,
 };
 
-use super::{Effect, Fact, Step, Telling, Tone, partitions::partitions_of};
+use super::{Effect, Fact, NarrativeWriter, Step, Tone, partitions::partitions_of};
 use crate::{
     cause::faults,
     narrative::{
         Harm, HarmKind, LossCause,
+        facts::Detail,
         ledger::Loss,
         lineage::{Epoch, Truncation},
-        plot::Detail,
     },
 };
 
@@ -21,14 +21,14 @@ use crate::{
 pub(super) const QUIET_MS: u64 = 15_000;
 
 /// A change of a partition's leader.
-struct Succession<'a> {
+struct LeaderChange<'a> {
     partition: &'a TopicPartition,
     /// The first leader epoch that a broker has begun since.
     next: Option<&'a Epoch>,
     is_to_blame: bool,
 }
 
-impl Succession<'_> {
+impl LeaderChange<'_> {
     fn explains(&self, loss: &Loss) -> bool {
         self.is_to_blame && self.next.is_some_and(|next| next.number == loss.epoch) && *self.partition == loss.partition
     }
@@ -40,19 +40,19 @@ impl Fact {
     }
 }
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     /// Returns the verdict of a narrative without a loss. Returns nothing while the outcome is open, or if the events
     /// cannot tell.
     pub(super) fn verdict(&self) -> Option<(String, Tone)> {
         if self.loss().is_some() || !self.is_concluded() || self.awaits_failover() {
             return None;
         }
-        if self.ledger.has_unconfirmed(self.plot.began, self.view.at) {
+        if self.ledger.has_unconfirmed(self.narrative.began, self.view.at) {
             return Some(("With acks=0, any loss is unknown.".into(), Tone::Plain));
         }
 
         // This fault may have contributed to a loss that another narrative tells.
-        let mut losses = self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
+        let mut losses = self.ledger.losses.iter().filter(|it| (self.narrative.began..=self.view.at).contains(&it.at));
         let is_harmless = self.is_certain(&self.elections()) && losses.all(|it| it.records < 0);
 
         let risk = self.all(Effect::Elected).find_map(|fact| match fact.event.kind {
@@ -74,7 +74,7 @@ impl Telling<'_> {
     /// Returns the acknowledged records that the narrative's elections lost, or that its truncations removed.
     pub(super) fn loss(&self) -> Option<Harm> {
         let elections = self.elections();
-        let losses = self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
+        let losses = self.ledger.losses.iter().filter(|it| (self.narrative.began..=self.view.at).contains(&it.at));
         let elected = self.ledger.total(&mut losses.filter(|loss| elections.iter().any(|it| it.explains(loss))));
 
         let records = self.truncated();
@@ -95,7 +95,7 @@ impl Telling<'_> {
 
     /// Returns the leader epochs that followed the narrative's changes of leader. An elected broker may fail before it
     /// leads. Any loss then belongs to the narrative that removed the last working leader.
-    fn elections(&self) -> Vec<Succession<'_>> {
+    fn elections(&self) -> Vec<LeaderChange<'_>> {
         let mut elections = Vec::new();
         for fact in self.all(Effect::Elected).chain(self.all(Effect::Offline)) {
             if let EventKind::PartitionChanged { partition, previous_leader, leader_epoch, .. } = &fact.event.kind {
@@ -103,7 +103,7 @@ impl Telling<'_> {
                 let next = epochs().find(|it| it.number >= *leader_epoch);
                 let previous = epochs().rfind(|it| it.number < *leader_epoch);
                 let is_to_blame = *previous_leader < 0 || previous.is_none_or(|it| it.leader.0 == *previous_leader);
-                elections.push(Succession { partition, next, is_to_blame });
+                elections.push(LeaderChange { partition, next, is_to_blame });
             }
         }
         elections
@@ -122,7 +122,7 @@ impl Telling<'_> {
         total
     }
 
-    fn is_certain(&self, elections: &[Succession<'_>]) -> bool {
+    fn is_certain(&self, elections: &[LeaderChange<'_>]) -> bool {
         let is_counted = |fact: &Fact| fact.truncation().is_some_and(|it| it.is_certain);
         let has_evidence = !elections.is_empty() || self.has(Effect::Truncated);
 
@@ -133,25 +133,25 @@ impl Telling<'_> {
 
     /// Whether the narrative is one that could lose records, and has come far enough to judge.
     fn is_concluded(&self) -> bool {
-        let actions = &self.plot.actions;
+        let actions = &self.narrative.actions;
         let applies_setting =
             actions.first().is_some_and(|it| matches!(it.kind, EventKind::Pipeline(PipelineEvent::Configured { .. })));
         let is_fault = !applies_setting && actions.iter().any(|it| faults::is_fault(&it.kind));
-        let hits_servers = self.plot.nodes().iter().all(|it| self.view.node(*it).is_some());
+        let hits_servers = self.narrative.nodes().iter().all(|it| self.view.node(*it).is_some());
 
-        let is_quiet = self.view.at.ms_since(self.plot.began) >= QUIET_MS;
+        let is_quiet = self.view.at.ms_since(self.narrative.began) >= QUIET_MS;
         let has_result = [Effect::IsrShrunk, Effect::QuorumElected, Effect::Settled].iter().any(|it| self.has(*it));
         let changed_logs = self.has(Effect::Truncated) || (self.has(Effect::Elected) && !self.has(Effect::Reassigned));
 
         // Until a partition has a leader again, it is unknown which records survive.
         let is_led = |partition: &TopicPartition| {
             self.ledger.epochs(partition, self.view.at).next_back().is_some_and(|epoch| {
-                epoch.began > self.plot.began
+                epoch.began > self.narrative.began
                     || self.view.node(epoch.leader).is_some_and(|it| it.process == ProcessState::Alive)
             })
         };
 
         (changed_logs || (is_fault && hits_servers && (has_result || is_quiet)))
-            && self.plot.led.iter().all(|(partition, _)| is_led(partition))
+            && self.narrative.led.iter().all(|(partition, _)| is_led(partition))
     }
 }

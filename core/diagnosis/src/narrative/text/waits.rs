@@ -9,7 +9,7 @@ use lab_runtime::{
     view::{GroupState, RegistrationView},
 };
 
-use super::{Effect, Step, Symptom, Telling, Tone, blockage, verdict::QUIET_MS, words};
+use super::{Effect, NarrativeWriter, Step, Symptom, Tone, blockage, verdict::QUIET_MS, words};
 use crate::{
     cause::groups::group_of,
     cluster::{has_majority, runs},
@@ -24,29 +24,31 @@ const PATIENCE_MS: u64 = 55_000;
 /// The default of `transaction.max.timeout.ms`.
 const MAX_TRANSACTION_MS: u64 = 900_000;
 
-impl Telling<'_> {
+impl NarrativeWriter<'_> {
     /// Returns the steps about writes that wait for a broker. They remain afterwards, so that no number changes.
     pub(super) fn waits(&self) -> Vec<Step> {
         let silent = self.silent_brokers();
         let Some(first) = silent.first() else { return self.cut_replication().into_iter().collect() };
         let subject = format!("{} {}", words::nodes("broker", &silent), if silent.len() == 1 { "is" } else { "are" });
         let step = |at, text| Step { at, event: None, part: format!("broker:{first}"), text, tone: Tone::Plain };
-        let leads = self.plot.led.iter().any(|(_, leader)| silent.contains(leader));
-        let follows = self.plot.followed.iter().any(|(partition, follower)| {
+        let leads = self.narrative.led.iter().any(|(_, leader)| silent.contains(leader));
+        let follows = self.narrative.followed.iter().any(|(partition, follower)| {
             silent.contains(follower)
-                && !self.plot.led.iter().any(|(it, leader)| it == partition && silent.contains(leader))
+                && !self.narrative.led.iter().any(|(it, leader)| it == partition && silent.contains(leader))
         });
 
         // The controller acts only when the broker session expires (KIP-631). An isolated leader still serves acks=1.
-        let is_isolated = self.plot.actions.iter().any(|it| matches!(it.kind, EventKind::LinkCut { .. }));
+        let is_isolated = self.narrative.actions.iter().any(|it| matches!(it.kind, EventKind::LinkCut { .. }));
         let writes = if leads && !is_isolated { "Writes" } else { "Writes with acks=all" };
-        let mut steps =
-            vec![step(self.plot.began, format!("{writes} wait until the controller notices that {subject} silent."))];
+        let mut steps = vec![step(
+            self.narrative.began,
+            format!("{writes} wait until the controller notices that {subject} silent."),
+        )];
 
         // The high watermark waits for every member of the ISR (`Partition.maybeIncrementLeaderHW`).
-        let at = self.plot.began.plus_ms(READING_MS);
+        let at = self.narrative.began.plus_ms(READING_MS);
         let is_waiting =
-            self.plot.repaired.is_none_or(|it| it > at) && self.all(Effect::Fenced).all(|it| it.event.at > at);
+            self.narrative.repaired.is_none_or(|it| it > at) && self.all(Effect::Fenced).all(|it| it.event.at > at);
         if leads && follows && is_waiting && at <= self.view.at && self.is_latest_action(at) {
             steps.push(step(at, format!("With acks=all, other partitions stall too: {subject} still in their ISR.")));
         }
@@ -55,7 +57,7 @@ impl Telling<'_> {
 
     pub(super) fn is_over(&self) -> bool {
         let last = self.facts.iter().rfind(|it| !it.effect.recurs());
-        let quiet_ms = self.view.at.ms_since(last.map_or(self.plot.began, |it| it.event.at));
+        let quiet_ms = self.view.at.ms_since(last.map_or(self.narrative.began, |it| it.event.at));
         let needs_controller = self.awaits_failover() || self.awaits_catch_up();
         let is_pending =
             quiet_ms < SETTLING_MS || (needs_controller && has_majority(self.view)) || self.awaits_rebalance();
@@ -66,15 +68,15 @@ impl Telling<'_> {
     pub(super) fn awaits_failover(&self) -> bool {
         let is_unfenced = |broker: &NodeId| self.registration_of(*broker).is_none_or(|it| !it.fenced);
         let is_in_sync = |(partition, follower): &(&TopicPartition, NodeId)| {
-            let leader = self.plot.led.iter().find(|(it, _)| it == *partition).map(|(_, leader)| leader.0);
+            let leader = self.narrative.led.iter().find(|(it, _)| it == *partition).map(|(_, leader)| leader.0);
             blockage::partitions(self.view)
                 .any(|it| it.name == **partition && Some(it.leader) == leader && it.isr.contains(follower))
         };
         let has_successor = || {
-            let mut facts = self.plot.facts.iter().chain(self.later.iter().flat_map(|it| &it.facts));
+            let mut facts = self.narrative.facts.iter().chain(self.later.iter().flat_map(|it| &it.facts));
             facts.any(|it| it.effect == Effect::QuorumElected && it.event.at <= self.view.at)
         };
-        let lost_controller = self.plot.active_controller.is_some_and(|it| self.plot.silences(it));
+        let lost_controller = self.narrative.active_controller.is_some_and(|it| self.narrative.silences(it));
 
         !self.is_repaired()
             && ((!self.has(Effect::Fenced) && self.silent_brokers().iter().any(is_unfenced))
@@ -86,7 +88,7 @@ impl Telling<'_> {
     pub(super) fn awaits_abort(&self) -> bool {
         let is_ongoing =
             |id: &str| self.view.transactions().any(|(_, it)| it.transactional_id == id && it.state == "Ongoing");
-        self.view.at.ms_since(self.plot.began) <= MAX_TRANSACTION_MS
+        self.view.at.ms_since(self.narrative.began) <= MAX_TRANSACTION_MS
             && !self.symptoms().any(|(_, it)| matches!(it, Symptom::TransactionEnded { .. }))
             && self.symptoms().any(|(_, it)| match it {
                 Symptom::TransactionAbandoned { transactional_id, .. } => is_ongoing(transactional_id),
@@ -108,10 +110,10 @@ impl Telling<'_> {
         }
 
         let is_member = |node: &NodeId| self.view.consumers().any(|it| it.id == *node && it.group_id.is_some());
-        let is_silent = self.plot.nodes().iter().any(|it| is_member(it) && self.plot.silences(*it));
-        let joins = self.plot.actions.iter().any(|it| it.kind == EventKind::Started && is_member(&it.node));
-        let is_recent = self.view.at.ms_since(self.plot.began) < QUIET_MS;
-        (is_silent && !self.is_repaired()) || (is_recent && (joins || self.plot.group.is_some()))
+        let is_silent = self.narrative.nodes().iter().any(|it| is_member(it) && self.narrative.silences(*it));
+        let joins = self.narrative.actions.iter().any(|it| it.kind == EventKind::Started && is_member(&it.node));
+        let is_recent = self.view.at.ms_since(self.narrative.began) < QUIET_MS;
+        (is_silent && !self.is_repaired()) || (is_recent && (joins || self.narrative.group.is_some()))
     }
 
     fn awaits_catch_up(&self) -> bool {
@@ -121,13 +123,14 @@ impl Telling<'_> {
             self.view.node(*node).is_some_and(runs)
                 && led.any(|it| it.replicas.contains(node) && !it.isr.contains(node))
         };
-        let is_recovering = self.plot.is_repair && self.view.at.ms_since(self.ended()) < QUIET_MS;
+        let is_recovering = self.narrative.is_repair && self.view.at.ms_since(self.ended()) < QUIET_MS;
         let has_no_controller = self.view.active_controller().is_none_or(|it| !runs(it));
         let is_starting = |node: &NodeId| {
             self.view.node(*node).is_some_and(|it| runs(it) && it.broker.as_ref().is_some_and(|it| it.fenced))
         };
 
-        (is_recovering && (has_no_controller || self.plot.nodes().iter().any(|it| is_behind(it) || is_starting(it))))
+        (is_recovering
+            && (has_no_controller || self.narrative.nodes().iter().any(|it| is_behind(it) || is_starting(it))))
             || (self.has(Effect::Reassigning) && !self.has(Effect::Reassigned))
     }
 
@@ -139,7 +142,7 @@ impl Telling<'_> {
         let text =
             format!("Writes to {partitions} with acks=all wait for the ISR to shrink (replica.lag.time.max.ms).");
         Some(Step {
-            at: self.plot.began,
+            at: self.narrative.began,
             event: None,
             part: format!("replica:{partition}@{follower}"),
             text,
@@ -150,20 +153,22 @@ impl Telling<'_> {
     /// Returns the in-sync followers that the actions cut off from their leaders.
     fn cut_followers(&self) -> Vec<(&TopicPartition, NodeId)> {
         let is_cut = |(partition, follower): &(&TopicPartition, NodeId)| {
-            self.plot.led.iter().any(|(it, leader)| it == *partition && self.plot.cuts(*leader, *follower))
+            self.narrative.led.iter().any(|(it, leader)| it == *partition && self.narrative.cuts(*leader, *follower))
         };
-        self.plot.followed.iter().map(|(partition, follower)| (partition, *follower)).filter(is_cut).collect()
+        self.narrative.followed.iter().map(|(partition, follower)| (partition, *follower)).filter(is_cut).collect()
     }
 
     /// Returns the brokers with an in-sync replica that went silent without a controlled shutdown.
     fn silent_brokers(&self) -> Vec<NodeId> {
         let is_silent = |broker: &NodeId| {
-            let mut own = self.plot.actions.iter().filter(|it| it.node == *broker);
+            let mut own = self.narrative.actions.iter().filter(|it| it.node == *broker);
             own.any(|it| matches!(it.kind, EventKind::Killed | EventKind::PowerLost | EventKind::Paused))
-                || (self.plot.active_controller.is_some_and(|it| self.plot.cuts(it, *broker))
-                    && self.plot.followed.iter().any(|(_, peer)| self.plot.cuts(*peer, *broker)))
+                || (self.narrative.active_controller.is_some_and(|it| self.narrative.cuts(it, *broker))
+                    && self.narrative.followed.iter().any(|(_, peer)| self.narrative.cuts(*peer, *broker)))
         };
-        words::distinct(&mut self.plot.led.iter().chain(&self.plot.followed).map(|(_, it)| *it).filter(is_silent))
+        words::distinct(
+            &mut self.narrative.led.iter().chain(&self.narrative.followed).map(|(_, it)| *it).filter(is_silent),
+        )
     }
 
     fn registration_of(&self, broker: NodeId) -> Option<&RegistrationView> {
@@ -176,6 +181,6 @@ impl Telling<'_> {
     }
 
     fn is_repaired(&self) -> bool {
-        self.plot.repaired.is_some_and(|at| at <= self.view.at)
+        self.narrative.repaired.is_some_and(|at| at <= self.view.at)
     }
 }

@@ -3,7 +3,7 @@
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::{
     activity::Activity,
-    replica::{self, Standing},
+    replica::{self, ReplicaStanding},
     unloaded,
 };
 use lab_runtime::view::ClusterView;
@@ -66,7 +66,7 @@ fn a_starting_broker_keeps_its_records() {
         assert_eq!((log.log_end_offset, &log.tail), (before.log_end_offset, &before.tail));
 
         for headline in view.headline() {
-            assert_eq!(Standing::of(&view, &headline, broker), Standing::Unloaded);
+            assert_eq!(ReplicaStanding::of(&view, &headline, broker), ReplicaStanding::Unloaded);
         }
     }
 }

@@ -10,13 +10,13 @@ use crate::{
         draw::{Context, has, is_about, leader_log},
         marks,
         picture::{Tile, TileKind},
-        tiers::Outline,
+        tiers::TiersOutline,
     },
 };
 
 impl Context<'_> {
     /// Returns the writer's records, and how many of them it has sent.
-    pub(super) fn outbox(&self, outline: &Outline) -> (Vec<Tile>, usize) {
+    pub(super) fn outbox(&self, outline: &TiersOutline) -> (Vec<Tile>, usize) {
         let declared = self.declared_tray(outline, &outline.writer);
         let tray = declared.or_else(|| self.sends(outline).pop()).unwrap_or_default();
         if let Some(service) = self.service(&outline.writer).filter(|_| !self.spec.is_on_request) {
@@ -39,7 +39,7 @@ impl Context<'_> {
 
     /// Returns the records that the lesson's lines have the writer send up to this step, in one list for each step's
     /// `prepare` and `do`. They are known before a prediction, and on a live cluster.
-    pub(super) fn sends(&self, outline: &Outline) -> Vec<Vec<Tile>> {
+    pub(super) fn sends(&self, outline: &TiersOutline) -> Vec<Vec<Tile>> {
         if self.spec.is_on_request {
             let produced = self.facts_named("Produced").filter(|it| it.event >= self.plan.opening.since);
             let own = produced.filter(|it| has(it, "producer", &outline.writer));
@@ -54,7 +54,7 @@ impl Context<'_> {
     }
 
     /// Returns the record that `line` sends, if it is a `produce` line for the writer.
-    fn record_of(&self, outline: &Outline, line: &str) -> Option<Tile> {
+    fn record_of(&self, outline: &TiersOutline, line: &str) -> Option<Tile> {
         let line = self.plan.opening.variables.fill(line.strip_prefix("produce ")?);
         let option = |name: &str| line.split(' ').find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
         let target = line.split(' ').next()?;
@@ -65,7 +65,7 @@ impl Context<'_> {
     }
 
     /// Returns the records that `reader` has received: all of the only log, or those of the step from several logs.
-    pub(super) fn inbox(&self, outline: &Outline, reader: &str) -> Vec<Tile> {
+    pub(super) fn inbox(&self, outline: &TiersOutline, reader: &str) -> Vec<Tile> {
         if let Some(tray) = self.declared_tray(outline, reader) {
             return tray;
         }
@@ -98,7 +98,7 @@ impl Context<'_> {
         received.into_iter().filter_map(tile).collect()
     }
 
-    fn declared_tray(&self, outline: &Outline, actor: &str) -> Option<Vec<Tile>> {
+    fn declared_tray(&self, outline: &TiersOutline, actor: &str) -> Option<Vec<Tile>> {
         let (_, row) = outline.shelves.iter().find(|(owner, _)| owner == actor)?;
         let RowKind::Shelf { keys, values, bad, .. } = &self.spec.rows[*row].kind else { return None };
         Some(self.shelf(keys.as_ref(), values, bad.as_ref()).tiles)

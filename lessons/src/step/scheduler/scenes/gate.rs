@@ -10,11 +10,15 @@ use lab_picture::{
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::trace::{EventKind, SecurityEvent};
 
-use super::{Context, Cue, Entry, Tone, between, labelled};
+use super::{Context, Entry, PendingFlight, Tone, between, labelled};
 
 impl Context<'_> {
-    /// Returns what reaches a check or the log from the first client. The earlier messages of a login go to `cues`.
-    pub(super) fn on_tapped_wire(&self, entry: &Entry<'_>, cues: &mut Vec<Cue>) -> Option<Vec<Flight>> {
+    /// Returns what reaches a check or the log from the first client. The earlier messages of a login go to `pending_flights`.
+    pub(super) fn on_tapped_wire(
+        &self,
+        entry: &Entry<'_>,
+        pending_flights: &mut Vec<PendingFlight>,
+    ) -> Option<Vec<Flight>> {
         let event = entry.event;
         let client = self.after(event.at).view.clients.first()?.who().id;
         let frame = entry.received.as_ref().filter(|frame| frame.sender == client);
@@ -33,7 +37,7 @@ impl Context<'_> {
         match **decision {
             SecurityEvent::TlsFailed { .. } => {
                 let hello = Transfer::of_event(event, Channel::Other, Content::message("Connect", Tone::Plain));
-                self.once(entry, client, between(hello, "client", "tls"), cues)
+                self.once(entry, client, between(hello, "client", "tls"), pending_flights)
             }
             SecurityEvent::Authenticated { .. } | SecurityEvent::AuthenticationFailed { .. } => {
                 let frame = frame?;
@@ -44,18 +48,23 @@ impl Context<'_> {
                     3 if !frame.is_encrypted => ("Proof", Tone::Leader),
                     _ => ("Login", Tone::Leader),
                 };
-                let last =
-                    self.once(entry, client, between(labelled(frame, text, tone), "client", "authentication"), cues)?;
+                let last = self.once(
+                    entry,
+                    client,
+                    between(labelled(frame, text, tone), "client", "authentication"),
+                    pending_flights,
+                )?;
                 if let ([_, challenge, name], false) = (&exchange[..], frame.is_encrypted) {
                     let name = between(labelled(name, "User name", tone), "client", "authentication");
                     let challenge = between(labelled(challenge, "Challenge", tone), "authentication", "client");
-                    cues.extend([name, challenge].map(|it| Cue::before(it.transfer.arrives_at, it)));
+                    pending_flights
+                        .extend([name, challenge].map(|it| PendingFlight::before(it.transfer.arrives_at, it)));
                 }
                 Some(last)
             }
             SecurityEvent::LoginFailed { .. } if event.node == client => {
                 let response = labelled(entry.received.as_ref()?, "Rejected", Tone::Bad);
-                self.once(entry, client, between(response, "authentication", "client"), cues)
+                self.once(entry, client, between(response, "authentication", "client"), pending_flights)
             }
             _ => None,
         }
@@ -78,13 +87,14 @@ impl Context<'_> {
     }
 
     /// Returns what passes the authorizer with the event of `entry`, or is stopped by it.
-    pub(super) fn at_authorizer(&self, entry: &Entry<'_>, cues: &[Cue]) -> Option<Vec<Flight>> {
+    pub(super) fn at_authorizer(&self, entry: &Entry<'_>, pending_flights: &[PendingFlight]) -> Option<Vec<Flight>> {
         let event = entry.event;
         let frame = entry.received.as_ref()?;
         let client = if self.after(event.at).view.node(event.node).is_some() { frame.sender } else { event.node };
         let card = format!("client:{client}");
         let check = |text: &str| if text.starts_with("Group") { "check:group" } else { "check:topic" };
-        let once = |transfer, from: &str, to: &str| self.once(entry, client, between(transfer, from, to), cues);
+        let once =
+            |transfer, from: &str, to: &str| self.once(entry, client, between(transfer, from, to), pending_flights);
 
         let mut flights = match &event.kind {
             EventKind::Appended { partition, .. } if *partition == self.about => {
@@ -114,11 +124,18 @@ impl Context<'_> {
         Some(flights)
     }
 
-    /// Returns `flight`, unless `cues` have one like it since `client` last started.
-    fn once(&self, entry: &Entry<'_>, client: NodeId, flight: Flight, cues: &[Cue]) -> Option<Vec<Flight>> {
+    /// Returns `flight`, unless `pending_flights` have one like it since `client` last started.
+    fn once(
+        &self,
+        entry: &Entry<'_>,
+        client: NodeId,
+        flight: Flight,
+        pending_flights: &[PendingFlight],
+    ) -> Option<Vec<Flight>> {
         let mut earlier = self.entries.iter().map(|it| it.event).filter(|it| it.at <= entry.event.at);
         let started_at = earlier.rfind(|it| it.node == client && it.kind == EventKind::Started).map(|it| it.at);
-        let mut since = cues.iter().filter(|cue| Some(cue.at) >= started_at).map(|cue| &cue.flight);
+        let mut since =
+            pending_flights.iter().filter(|pending| Some(pending.at) >= started_at).map(|pending| &pending.flight);
         let is_repeat = since
             .any(|it| it.from == flight.from && it.to == flight.to && it.transfer.content == flight.transfer.content);
         (!is_repeat).then(|| vec![flight])

@@ -12,7 +12,7 @@ use crate::{
         lab::{DirectedView, Lab, StepPhase},
         settings::less_motion,
     },
-    views::{directed::Grip, widgets::markdown::formatted},
+    views::{directed::LogSlider, widgets::markdown::formatted},
 };
 
 /// Returns the buttons and fields by the IDs of their rows, and the slider along a log.
@@ -22,12 +22,12 @@ pub(super) fn controls(
     spec: &StepSpec,
     view: &DirectedView,
     now: Time,
-) -> (Vec<(String, Html)>, Option<Grip>) {
+) -> (Vec<(String, Html)>, Option<LogSlider>) {
     let mut controls = Vec::new();
-    let mut grip = None;
+    let mut log_slider = None;
     let label = captions.line("button").unwrap_or_default();
     if view.is_borrowed {
-        return (controls, grip);
+        return (controls, log_slider);
     }
     let Some(play) = &spec.play else {
         let is_open = view.phase == StepPhase::Ready && !view.is_altered && view.faults.is_empty();
@@ -35,7 +35,7 @@ pub(super) fn controls(
         let lab = lab.clone();
         let button = button(&view.variables.fill(label), is_due, None, Callback::from(move |_| lab.perform_step()));
         controls.extend(view.control.clone().map(|row| (row, button)));
-        return (controls, grip);
+        return (controls, log_slider);
     };
 
     let timed = with_moment(&play.knobs, view, now);
@@ -62,7 +62,7 @@ pub(super) fn controls(
         match &knob.domain {
             Domain::Word => controls.push((row, knobs::control(lab, captions, view, index, knob))),
             Domain::Range { from, to, .. } => {
-                grip = Some(Grip {
+                log_slider = Some(LogSlider {
                     row,
                     first: *from,
                     last: *to,
@@ -78,7 +78,7 @@ pub(super) fn controls(
             }
         }
     }
-    (controls, grip)
+    (controls, log_slider)
 }
 
 /// Returns the knobs with their moment set to `now`, if a try is running whose own moment has not come.

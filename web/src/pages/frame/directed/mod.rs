@@ -61,7 +61,7 @@ pub(super) fn Stage(props: &StageProps) -> Html {
         return Html::default();
     };
     let captions = Captions::of(&lesson, course.step);
-    let (controls, grip) = hand::controls(&lab, &captions, spec, view, snapshot.now);
+    let (controls, log_slider) = hand::controls(&lab, &captions, spec, view, snapshot.now);
     let previous = view.tries.iter().rfind(|it| it.knobs != view.knobs);
     let previous = previous.map(|it| (format!("Try {}", it.number), it.picture.clone()));
     let picture = &view.picture;
@@ -84,7 +84,7 @@ pub(super) fn Stage(props: &StageProps) -> Html {
     };
     let pointed = props.pointed.clone();
     let picture =
-        PictureProps { scene, previous, controls, grip, quiet, pointed, onseek, children, ..picture_of(view) };
+        PictureProps { scene, previous, controls, log_slider, quiet, pointed, onseek, children, ..picture_of(view) };
     html! {
         <>
             <div class="hide"><HealthLine snapshot={snapshot.clone()} focus={about} /></div>

@@ -15,7 +15,7 @@ use yew::prelude::*;
 
 use self::{
     measure::Ruler,
-    placement::{Obstacles, Placement, Site, TIP_PX, grown, overlaps, way_below},
+    placement::{Obstacles, Placement, PlacementContext, TIP_PX, grown, overlaps, way_below},
 };
 use super::tone_class;
 use crate::views::{
@@ -172,7 +172,9 @@ fn place_all(ruler: &Ruler<'_>, obstacles: &Obstacles, tasks: &[Task<'_>]) -> Ve
                 }
             }
 
-            let Some(site) = found.subject.map(|subject| Site::new(obstacles, subject, &taken)) else { continue };
+            let Some(site) = found.subject.map(|subject| PlacementContext::new(obstacles, subject, &taken)) else {
+                continue;
+            };
             let kept = found.placement.filter(|it| site.allows(*it));
             places[index] = kept.or_else(|| site.best(&ruler.sizes(note)?, callout.is_bracket));
         }

@@ -45,7 +45,7 @@ pub(super) struct Placement {
 }
 
 /// The obstacles as seen from one subject.
-pub(super) struct Site<'a> {
+pub(super) struct PlacementContext<'a> {
     obstacles: &'a Obstacles,
     subject: Rect,
     /// The parts that contain the subject, whose free space a callout may use.
@@ -61,7 +61,7 @@ impl Placement {
     }
 }
 
-impl<'a> Site<'a> {
+impl<'a> PlacementContext<'a> {
     /// The boxes `taken` are those of other callouts.
     pub fn new(obstacles: &'a Obstacles, subject: Rect, taken: &[Rect]) -> Self {
         let mut site = Self { obstacles, subject, around: Vec::new(), inside: taken.to_vec(), others: taken.to_vec() };
@@ -184,7 +184,7 @@ mod tests {
     fn place(boxes: &[Rect], wires: &[Point]) -> Option<Placement> {
         let obstacles =
             Obstacles { bounds: rect(0.0, 0.0, 500.0, 250.0), boxes: boxes.to_vec(), wires: wires.to_vec() };
-        Site::new(&obstacles, SUBJECT, &[]).best(&SIZE, false)
+        PlacementContext::new(&obstacles, SUBJECT, &[]).best(&SIZE, false)
     }
 
     #[test]

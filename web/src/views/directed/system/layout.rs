@@ -2,7 +2,7 @@
 
 use lab_picture::{
     rows::Tile,
-    system::{Contents, Station, Stored, System},
+    system::{Contents, DataStore, Stored, System},
 };
 
 use crate::views::{
@@ -18,7 +18,7 @@ const LEAST_ON_MAP_PX: (f64, f64) = (165.0, 92.0);
 const SMALL_PX: f64 = 150.0;
 /// The number of lines of text that a column has space for.
 const COLUMN_LINES: usize = 26;
-/// The space between two stations, and around those of an area.
+/// The space between two data stores, and around those of an area.
 const SPACING_PX: f64 = 12.0;
 /// The width of a log apart from its records: its padding, the mark of earlier records, and the free slot.
 const LOG_FRAME_PX: f64 = 76.0;
@@ -36,12 +36,13 @@ pub(super) struct Layout {
 
 impl Layout {
     pub fn new(system: &System, width: f64, is_on_map: bool) -> Self {
-        let stations = system.stations.len();
-        let small = system.stations.iter().filter(|it| it.is_minor || matches!(it.contents, Contents::Rows(_))).count();
-        let areas = system.stations.chunk_by(|a, b| a.area == b.area).count();
-        let free = width - SPACING_PX * (stations + 2 * areas).saturating_sub(1) as f64;
-        let small_px = SMALL_PX.min(free / stations.max(1) as f64);
-        let level_log_px = (free - small_px * small as f64) / (stations - small).max(1) as f64;
+        let data_stores = system.data_stores.len();
+        let small =
+            system.data_stores.iter().filter(|it| it.is_minor || matches!(it.contents, Contents::Rows(_))).count();
+        let areas = system.data_stores.chunk_by(|a, b| a.area == b.area).count();
+        let free = width - SPACING_PX * (data_stores + 2 * areas).saturating_sub(1) as f64;
+        let small_px = SMALL_PX.min(free / data_stores.max(1) as f64);
+        let level_log_px = (free - small_px * small as f64) / (data_stores - small).max(1) as f64;
 
         let (actor_px, least_log_px) = if is_on_map { LEAST_ON_MAP_PX } else { LEAST_PX };
         let is_crowded = level_log_px < least_log_px || width < actor_px * system.actors.len() as f64;
@@ -50,8 +51,8 @@ impl Layout {
             () if is_crowded => (Arrangement::Columns, 0.5 * width),
             () => (Arrangement::Lines, level_log_px),
         };
-        let headings = 3 * (stations + small) + 2 * areas;
-        let log_lines = (COLUMN_LINES.saturating_sub(headings) / (stations - small).max(1)).clamp(2, 6);
+        let headings = 3 * (data_stores + small) + 2 * areas;
+        let log_lines = (COLUMN_LINES.saturating_sub(headings) / (data_stores - small).max(1)).clamp(2, 6);
 
         let tables: usize = system.actors.iter().map(|actor| actor.tables.len()).sum();
         let spare_lines = COLUMN_LINES.saturating_sub(3 * system.actors.len() + 2 * tables);
@@ -77,15 +78,15 @@ impl Layout {
         ((ems.sum::<f64>() * font_px).max(key_px) + 6.0).max(least).round()
     }
 
-    /// Returns the number of the oldest records of `station` that do not fit.
-    pub fn folded(&self, station: &Station) -> usize {
-        let Contents::Records(records, _) = &station.contents else { return 0 };
+    /// Returns the number of the oldest records of `data_store` that do not fit.
+    pub fn folded(&self, data_store: &DataStore) -> usize {
+        let Contents::Records(records, _) = &data_store.contents else { return 0 };
         let log_px = match self.arrangement {
             Arrangement::Lists => {
-                return records.len().saturating_sub(if station.is_minor { 2 } else { self.log_lines });
+                return records.len().saturating_sub(if data_store.is_minor { 2 } else { self.log_lines });
             }
             Arrangement::Columns => self.log_px - NAME_PX,
-            Arrangement::Lines if station.is_minor => self.small_px,
+            Arrangement::Lines if data_store.is_minor => self.small_px,
             Arrangement::Lines => self.log_px,
         };
 

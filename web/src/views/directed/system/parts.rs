@@ -1,11 +1,11 @@
-//! The actors and stations of a system, with their records and tables.
+//! The actors and data stores of a system, with their records and tables.
 
 use lab_lessons::Part;
 use lab_picture::{
     activity::Channel,
     place::Spot,
-    rows::{Party, Pin, Tile, Tone},
-    system::{Actor, Contents, ROW, Stage, Station, Stored, Table, TableRow, Work},
+    rows::{Participant, Pin, Tile, Tone},
+    system::{Actor, ConnectorStage, Contents, DataStore, ROW, Stored, Table, TableRow, Work},
 };
 use yew::prelude::*;
 
@@ -32,13 +32,13 @@ impl Drawing<'_> {
     }
 
     pub(super) fn actor(&self, actor: &Actor) -> Html {
-        let Actor { name, party, .. } = actor;
+        let Actor { name, participant, .. } = actor;
         let clients = Vec::from_iter(actor.clients.iter().map(|(_, name)| name.as_str()));
         let lit = self.lit(&["application", "consumer", "producer"], &clients);
         let extras =
             self.props.extras.iter().filter(|(of, _)| clients.contains(&of.as_str())).map(|(_, it)| it.clone());
         let key = KeyStyle::of(actor.work.as_ref().and_then(|work| work.input.key.as_deref())).class;
-        let stage = |stage: &Stage| {
+        let stage = |stage: &ConnectorStage| {
             html! {
                 <li class={classes!(key, stage.has_failed.then_some("is-bad"))}>
                     <span>{ &stage.name }</span>
@@ -46,22 +46,22 @@ impl Drawing<'_> {
                 </li>
             }
         };
-        let table = |table: &Table| html! { <div class={classes!("sy-held", tone_class(table.party.tone))}>{ self.table(table) }</div> };
+        let table = |table: &Table| html! { <div class={classes!("sy-held", tone_class(table.participant.tone))}>{ self.table(table) }</div> };
 
         let work = match &actor.work {
             Some(work) if self.is_arriving(name, work) => Html::default(),
             Some(work) => self.work(work),
-            None => html! { if party.tone == Tone::Plain { <small>{ "Idle" }</small> } },
+            None => html! { if participant.tone == Tone::Plain { <small>{ "Idle" }</small> } },
         };
         // A connector's wires meet it before its first stage.
         let entrance = (!actor.stages.is_empty()).then(|| record_place(self.index(name), None).to_string());
-        let only_writes = actor.clients.len() == 1 && party.part.starts_with("producer");
+        let only_writes = actor.clients.len() == 1 && participant.part.starts_with("producer");
         let weight = if only_writes { 2 } else { 3 + actor.tables.len() * 3 / 2 + 2 * actor.stages.len().min(2) };
         html! {
-            <div key={name.clone()} class={classes!("dr-row", "dr-part", "sy-part", "sy-actor", tone_class(party.tone), lit)} style={format!("--weight:{weight}")}
-                data-part={party.part.clone()} data-place={part_place(self.index(name)).to_string()} data-subject={format!("{ROW}/{name}")}>
+            <div key={name.clone()} class={classes!("dr-row", "dr-part", "sy-part", "sy-actor", tone_class(participant.tone), lit)} style={format!("--weight:{weight}")}
+                data-part={participant.part.clone()} data-place={part_place(self.index(name)).to_string()} data-subject={format!("{ROW}/{name}")}>
                 <div class="sy-contents" aria-hidden="true">
-                    { title(party, &[]) }
+                    { title(participant, &[]) }
                     <div class="sy-tables">{ for actor.tables.iter().map(table) }</div>
                     if !actor.stages.is_empty() { <ol class="sy-stages">{ for actor.stages.iter().map(stage) }</ol> }
                     if !only_writes { <div class="sy-work" data-place={entrance}>{ work }</div> }
@@ -102,7 +102,7 @@ impl Drawing<'_> {
             html! { <li {class}><span>{ &row.key }if row.is_duplicate { { " again" } }</span><b>{ &row.value }</b></li> }
         };
 
-        let Party { part, name, state, .. } = &table.party;
+        let Participant { part, name, state, .. } = &table.participant;
         let (kind, own) = part.split_once(':').unwrap_or_default();
         let state = if state.is_empty() && table.size > most { format!("{} rows", table.size) } else { state.clone() };
         html! {
@@ -113,29 +113,29 @@ impl Drawing<'_> {
         }
     }
 
-    pub(super) fn station(&self, station: &Station) -> Html {
-        let Station { name, party, .. } = station;
+    pub(super) fn data_store(&self, data_store: &DataStore) -> Html {
+        let DataStore { name, participant, .. } = data_store;
         let index = self.index(name);
-        let (kind, contents) = match &station.contents {
+        let (kind, contents) = match &data_store.contents {
             Contents::Rows(table) => ("sy-shared", self.table(table)),
             Contents::Records(records, has_earlier) => {
-                let records = self.records(station, records, *has_earlier);
-                ("sy-log", html! { <>{ title(party, &station.pins) }{ records }</> })
+                let records = self.records(data_store, records, *has_earlier);
+                ("sy-log", html! { <>{ title(participant, &data_store.pins) }{ records }</> })
             }
         };
         let topic = name.rsplit_once('-').map_or(name.as_str(), |(topic, _)| topic);
         let lit = self.lit(&["partition", "topic", "queue"], &[name, topic]);
         html! {
-            <div class={classes!("dr-row", "dr-part", "sy-part", kind, station.is_minor.then_some("is-minor"), tone_class(party.tone), lit)} data-part={party.part.clone()} data-place={part_place(index).to_string()} data-subject={format!("{ROW}/{name}")}>{ contents }</div>
+            <div class={classes!("dr-row", "dr-part", "sy-part", kind, data_store.is_minor.then_some("is-minor"), tone_class(participant.tone), lit)} data-part={participant.part.clone()} data-place={part_place(index).to_string()} data-subject={format!("{ROW}/{name}")}>{ contents }</div>
         }
     }
 
-    fn records(&self, station: &Station, records: &[Stored], has_earlier: bool) -> Html {
-        let index = self.index(&station.name);
-        let (folded, shown) = records.split_at(self.layout.folded(station));
+    fn records(&self, data_store: &DataStore, records: &[Stored], has_earlier: bool) -> Html {
+        let index = self.index(&data_store.name);
+        let (folded, shown) = records.split_at(self.layout.folded(data_store));
         // A pin stands before the first record from its offset on, or else before the free slot.
         let next = |pin: &Pin| records.iter().map(|it| it.tile.offset).find(|offset| *offset >= pin.offset);
-        let pinned = |offset: Option<i64>| station.pins.iter().any(|pin| next(pin) == offset).then_some("is-pinned");
+        let pinned = |offset: Option<i64>| data_store.pins.iter().any(|pin| next(pin) == offset).then_some("is-pinned");
         let record = |it: &Stored| {
             let place = record_place(index, Some(it.tile.offset)).to_string();
             html! {
@@ -161,10 +161,10 @@ impl Drawing<'_> {
     }
 }
 
-fn title(party: &Party, pins: &[Pin]) -> Html {
+fn title(participant: &Participant, pins: &[Pin]) -> Html {
     html! {
-        <p class={classes!("sy-title", tone_class(party.tone))}>
-            <b>{ formatted(&party.name) }</b><small>{ formatted(&party.state) }</small>
+        <p class={classes!("sy-title", tone_class(participant.tone))}>
+            <b>{ formatted(&participant.name) }</b><small>{ formatted(&participant.state) }</small>
             { for pins.iter().map(|pin| html! { <small class="sy-pin" data-part={pin.part}>{ &pin.text }</small> }) }
         </p>
     }

@@ -3,10 +3,10 @@
 use lab_common::order::Order;
 use lab_picture::{
     activity::Channel,
-    tiers::{Actor, Supply},
+    tiers::{Actor, RecordSource},
 };
 
-use super::{Drawing, Trip, mix};
+use super::{Drawing, TierFlight, mix};
 use crate::views::widgets::geometry::{Rect, rect};
 
 /// The space between two flags.
@@ -21,7 +21,7 @@ pub(super) struct Flag {
 
 impl Drawing<'_> {
     pub(super) fn flag_text<'r>(&self, reader: &'r Actor) -> &'r str {
-        let name = reader.party.name.as_str();
+        let name = reader.participant.name.as_str();
         let is_crowded = self.layout.is_compact && self.tiers.readers.len() > 3;
         name.split(' ').next().filter(|_| is_crowded).unwrap_or(name)
     }
@@ -33,15 +33,15 @@ impl Drawing<'_> {
             let offset = |reader: &Actor| {
                 let own = reads().filter(|trip| trip.to == reader.name).map(|trip| &trip.transfer.offsets);
                 let moving = if has_landed { own.map(|it| it.end).max() } else { own.map(|it| it.start).min() };
-                match reader.supply {
-                    Supply::Position(offset) => moving.or(Some(offset)),
+                match reader.record_source {
+                    RecordSource::Position(offset) => moving.or(Some(offset)),
                     _ => moving.filter(|_| self.tiers.logs.len() == 1),
                 }
             };
             Vec::from_iter(self.tiers.readers.iter().map(offset))
         };
 
-        let share = reads().next().map_or(0.0, Trip::landing);
+        let share = reads().next().map_or(0.0, TierFlight::landing);
         let glide = |(from, to): (Option<Flag>, Option<Flag>)| {
             let (from, to) = from.zip(to)?;
             let place = Rect { x: mix(from.place.x, to.place.x, share), ..from.place };

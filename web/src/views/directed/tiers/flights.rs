@@ -7,7 +7,7 @@ use lab_picture::{
 };
 use yew::prelude::*;
 
-use super::{Drawing, Trip, curves::path, ease, mix};
+use super::{Drawing, TierFlight, curves::path, ease, mix};
 use crate::{
     base::icon::Glyph,
     views::{
@@ -22,7 +22,7 @@ const LEAST_PX: (f64, f64) = (40.0, 24.0);
 
 impl Drawing<'_> {
     pub(super) fn flights(&self) -> Html {
-        let flight = |(at, trip): (usize, &Trip<'_>)| match &trip.transfer.content {
+        let flight = |(at, trip): (usize, &TierFlight<'_>)| match &trip.transfer.content {
             Content::Tile(tile) => self.record(at, tile),
             Content::Message { text, tone } => self.message(trip, text, *tone),
             _ => None,
@@ -57,7 +57,7 @@ impl Drawing<'_> {
         })
     }
 
-    fn origin(&self, trip: &Trip<'_>, tile: &Tile) -> Rect {
+    fn origin(&self, trip: &TierFlight<'_>, tile: &Tile) -> Rect {
         let Self { tiers, layout, .. } = self;
         if let Some(log) = tiers.log(trip.from) {
             return layout.logs[log].slot(tile.offset - tiers.logs[log].first);
@@ -88,7 +88,7 @@ impl Drawing<'_> {
     }
 
     /// Returns the way of a record between its two slots.
-    fn wire(&self, trip: &Trip<'_>, tile: &Tile) -> Option<Vec<Point>> {
+    fn wire(&self, trip: &TierFlight<'_>, tile: &Tile) -> Option<Vec<Point>> {
         let Self { tiers, layout, .. } = self;
         let Some(log) = tiers.log(trip.to) else {
             let reader = tiers.reader(trip.to)?;
@@ -109,7 +109,7 @@ impl Drawing<'_> {
     }
 
     /// Draws a request or a response with its text, or a plain confirmation as a tick.
-    fn message(&self, trip: &Trip<'_>, text: &str, tone: Tone) -> Option<Html> {
+    fn message(&self, trip: &TierFlight<'_>, text: &str, tone: Tone) -> Option<Html> {
         let Self { tiers, layout, .. } = self;
         let registry_wire = |name: &str| {
             let user = tiers.reader(name).map_or(&layout.writer, |reader| &layout.readers[reader]);

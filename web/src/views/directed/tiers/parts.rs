@@ -3,7 +3,7 @@
 use lab_lessons::Part;
 use lab_picture::{
     activity::Content,
-    rows::{Party, Tile},
+    rows::{Participant, Tile},
     system::ROW,
     tiers::{Actor, COORDINATOR, Lane, Log, PARTITIONER, REGISTRY, Registry, TRANSACTION, Transaction},
 };
@@ -14,7 +14,7 @@ use crate::{
     base::icon::Glyph,
     state::model::key::KeyStyle,
     views::{
-        directed::{party as who, tile_class, tone_class},
+        directed::{participant as who, tile_class, tone_class},
         widgets::{
             geometry::{Rect, rect},
             markdown::formatted,
@@ -48,14 +48,14 @@ impl Drawing<'_> {
     }
 
     fn actor(&self, actor: &Actor, holder: &Holder, is_writer: bool) -> Html {
-        let Actor { name, party, .. } = actor;
+        let Actor { name, participant, .. } = actor;
         let awaited = self.ending.actors().find(|it| it.name == *name).map_or(0, |it| it.tray.len());
         let slot = |(at, slot): (usize, &Rect)| {
             let class = classes!((at < actor.sent).then_some("is-context"), (at < awaited).then_some("is-awaited"));
             self.slot(actor.tray.get(at), inside(*slot, holder.frame), class, format!("{name}/{at}"))
         };
 
-        let state = self.layout.pick(&party.state, &actor.brief);
+        let state = self.layout.pick(&participant.state, &actor.brief);
         let is_small = !is_writer && self.tiers.readers.len() > 1;
         let class = classes!(
             "dr-row",
@@ -63,14 +63,14 @@ impl Drawing<'_> {
             "ts-actor",
             if is_writer { "is-writer" } else { "is-reader" },
             is_small.then_some("is-small"),
-            tone_class(party.tone),
+            tone_class(participant.tone),
             self.lit(&actor.parts())
         );
         html! {
-            <div key={name.clone()} {class} style={holder.frame.unstacked_style()} data-part={party.part.clone()} data-place={subject(name)} data-subject={subject(name)}>
-                <div class={classes!("dr-who", tone_class(party.tone))}>
+            <div key={name.clone()} {class} style={holder.frame.unstacked_style()} data-part={participant.part.clone()} data-place={subject(name)} data-subject={subject(name)}>
+                <div class={classes!("dr-who", tone_class(participant.tone))}>
                     <Glyph name={if is_writer { "producer" } else { "consumer" }} />
-                    <b>{ formatted(&party.name) }if let Some(role) = actor.role.filter(|_| !self.layout.is_compact) { <em>{ role }</em> }</b>
+                    <b>{ formatted(&participant.name) }if let Some(role) = actor.role.filter(|_| !self.layout.is_compact) { <em>{ role }</em> }</b>
                     if !state.is_empty() { <small>{ formatted(state) }</small> }
                 </div>
                 <>{ for holder.slots.iter().enumerate().map(slot) }</>
@@ -138,9 +138,9 @@ impl Drawing<'_> {
             <div class="ts-kafka" style={layout.kafka.unstacked_style()} data-part={tiers.kafka.part.clone()} data-subject={subject("kafka")}>
                 <>{ title }</>
                 <>{ for logs }</>
-                if let Some(party) = &tiers.coordinator {
+                if let Some(participant) = &tiers.coordinator {
                     <div class={classes!("dr-row", "dr-part", "ts-coordinator", self.lit(&[COORDINATOR.into()]))} style={inside(layout.service, layout.kafka).unstacked_style()}
-                        data-part={COORDINATOR} data-subject={subject(COORDINATOR)}>{ who(party, "broker") }</div>
+                        data-part={COORDINATOR} data-subject={subject(COORDINATOR)}>{ who(participant, "broker") }</div>
                 }
                 if let Some(transaction) = &tiers.transaction { { self.boundary(transaction) } }
             </div>
@@ -170,15 +170,15 @@ impl Drawing<'_> {
         };
 
         let head = match () {
-            () if layout.is_name_before => who(&log.party, "log"),
-            () if tiers.logs.len() > 1 => title("log", &log.party),
+            () if layout.is_name_before => who(&log.participant, "log"),
+            () if tiers.logs.len() > 1 => title("log", &log.participant),
             // A listed callout takes the name of its part from here.
-            () => html! { <b hidden=true>{ &log.party.name }</b> },
+            () => html! { <b hidden=true>{ &log.participant.name }</b> },
         };
-        let lit = self.lit(std::slice::from_ref(&log.party.part));
+        let lit = self.lit(std::slice::from_ref(&log.participant.part));
         html! {
             <div key={log.name.clone()} class={classes!("dr-row", "dr-part", "ts-log", lit)} style={inside(holder.frame, layout.kafka).unstacked_style()}
-                data-part={log.party.part.clone()} data-subject={subject(&log.name)}>
+                data-part={log.participant.part.clone()} data-subject={subject(&log.name)}>
                 <>{ head }</>
                 <>{ for (log.first..).zip(&holder.slots).map(slot) }</>
             </div>
@@ -216,7 +216,7 @@ impl Drawing<'_> {
         let class = classes!("dr-row", "dr-part", "ts-registry", self.lit(&[REGISTRY.into()]));
         html! {
             <div {class} style={self.layout.service.unstacked_style()} data-part={REGISTRY} data-subject={subject(REGISTRY)}>
-                { who(&registry.party, "book") }
+                { who(&registry.participant, "book") }
                 <ul>
                     <>{ for registry.schemas.iter().map(schema) }</>
                     if registry.schemas.is_empty() { <li>{ "No schema yet" }</li> }
@@ -274,6 +274,6 @@ fn inside(inner: Rect, outer: Rect) -> Rect {
     Rect { x: inner.x - outer.x, y: inner.y - outer.y, ..inner }
 }
 
-fn title(glyph: &'static str, party: &Party) -> Html {
-    html! { <p class="ts-title"><Glyph name={glyph} /><b>{ formatted(&party.name) }</b><small>{ formatted(&party.state) }</small></p> }
+fn title(glyph: &'static str, participant: &Participant) -> Html {
+    html! { <p class="ts-title"><Glyph name={glyph} /><b>{ formatted(&participant.name) }</b><small>{ formatted(&participant.state) }</small></p> }
 }

@@ -3,7 +3,7 @@
 use lab_picture::{
     activity::{Channel, Content},
     rows::Tone,
-    tiers::{Lane, Supply},
+    tiers::{Lane, RecordSource},
 };
 use yew::prelude::*;
 
@@ -27,12 +27,12 @@ const TIP_PX: f64 = 1.0;
 
 /// The lines of a picture, and what stands on them.
 #[derive(Default)]
-struct Sketch {
+struct WireDrawing {
     lines: Vec<Html>,
     labels: Vec<Html>,
 }
 
-impl Sketch {
+impl WireDrawing {
     fn line(&mut self, name: String, points: Vec<Point>, class: Classes) {
         let head = (!class.contains("is-pole")).then(|| path(&Route(points.clone()).arrowhead().0) + "Z");
         self.lines.push(html! {
@@ -49,23 +49,23 @@ impl Sketch {
 
 impl Drawing<'_> {
     pub(super) fn wires(&self) -> Html {
-        let mut sketch = Sketch::default();
+        let mut sketch = WireDrawing::default();
         self.add_writes(&mut sketch);
         self.add_services(&mut sketch);
 
         let flags = self.flags();
         for (at, reader) in self.tiers.readers.iter().enumerate() {
-            match (reader.supply, flags[at]) {
+            match (reader.record_source, flags[at]) {
                 (_, Some(flag)) => self.add_position(&mut sketch, at, flag),
-                (Supply::Call { turn, is_failing }, _) => self.add_call(&mut sketch, at, turn, is_failing),
-                (Supply::Subscription, _) => self.add_subscription(&mut sketch, at),
-                (Supply::None | Supply::Position(_), None) => {}
+                (RecordSource::Call { turn, is_failing }, _) => self.add_call(&mut sketch, at, turn, is_failing),
+                (RecordSource::Subscription, _) => self.add_subscription(&mut sketch, at),
+                (RecordSource::None | RecordSource::Position(_), None) => {}
             }
         }
         html! { <><svg class="ts-wires">{ for sketch.lines }</svg><>{ for sketch.labels }</></> }
     }
 
-    fn add_writes(&self, sketch: &mut Sketch) {
+    fn add_writes(&self, sketch: &mut WireDrawing) {
         for (at, log) in self.tiers.logs.iter().enumerate() {
             if self.tiers.lanes.is_empty() {
                 sketch.line(format!("write {at}"), self.write_wire(at, None), classes!("is-write"));
@@ -125,7 +125,7 @@ impl Drawing<'_> {
         }
     }
 
-    fn add_services(&self, sketch: &mut Sketch) {
+    fn add_services(&self, sketch: &mut WireDrawing) {
         let Self { tiers, layout, .. } = self;
         if tiers.coordinator.is_some() {
             sketch.line("end".into(), self.coordinator_wire(), classes!("is-request"));
@@ -197,7 +197,7 @@ impl Drawing<'_> {
         elbow(outlet, self.inlet(reader), layout.pick(186.0, 84.0), layout.pick(40.0, 18.0))
     }
 
-    fn add_call(&self, sketch: &mut Sketch, at: usize, turn: usize, is_failing: bool) {
+    fn add_call(&self, sketch: &mut WireDrawing, at: usize, turn: usize, is_failing: bool) {
         let layout = &self.layout;
         let name = &self.tiers.readers[at].name;
         let is_busy = self.trips.iter().any(|trip| trip.from == name || trip.to == name);
@@ -223,7 +223,7 @@ impl Drawing<'_> {
         }
     }
 
-    fn add_subscription(&self, sketch: &mut Sketch, at: usize) {
+    fn add_subscription(&self, sketch: &mut WireDrawing, at: usize) {
         let layout = &self.layout;
         let tip = self.inlet(at).1;
         if !layout.is_compact {
@@ -239,11 +239,11 @@ impl Drawing<'_> {
         }
     }
 
-    fn add_position(&self, sketch: &mut Sketch, at: usize, flag: Flag) {
+    fn add_position(&self, sketch: &mut WireDrawing, at: usize, flag: Flag) {
         let layout = &self.layout;
         let reader = &self.tiers.readers[at];
         let name = &reader.name;
-        let is_down = matches!(reader.party.tone, Tone::Down | Tone::Absent);
+        let is_down = matches!(reader.participant.tone, Tone::Down | Tone::Absent);
         let log = layout.logs[0].frame;
 
         let middle = flag.place.center().0;

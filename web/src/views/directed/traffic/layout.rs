@@ -1,7 +1,7 @@
 //! Places the actors and wires of a `link` row. Positions are given along the flow and across it, because the flow runs
 //! to the right in a wide picture, and downwards in a narrow one.
 
-use lab_lessons::step::picture::{Station, Stream, Traffic};
+use lab_lessons::step::picture::{Stream, StreamEndpoint, Traffic};
 
 /// The thickness of the widest wire, at most.
 const FULL_PX: f64 = 84.0;
@@ -50,10 +50,10 @@ impl Layout<'_> {
         (start, start + self.depth(stage))
     }
 
-    /// Returns the middle and the size of the space that a station has across the flow.
-    pub fn lane(&self, station: usize) -> (f64, f64) {
-        let stage = self.traffic.stations[station].stage;
-        let before = self.traffic.stations[..station].iter().filter(|it| it.stage == stage).count();
+    /// Returns the middle and the size of the space that a endpoint has across the flow.
+    pub fn lane(&self, endpoint: usize) -> (f64, f64) {
+        let stage = self.traffic.endpoints[endpoint].stage;
+        let before = self.traffic.endpoints[..endpoint].iter().filter(|it| it.stage == stage).count();
         let size = self.breadth / self.in_stage(stage).count() as f64;
         ((before as f64 + 0.5) * size, size)
     }
@@ -65,14 +65,14 @@ impl Layout<'_> {
         (full.min(FULL_PX) * (rate as f64 / self.traffic.full_rate as f64).min(1.15)).max(THINNEST_PX)
     }
 
-    /// Returns the middle of a stream at one `end`, where it lies beside the other streams of that station.
+    /// Returns the middle of a stream at one `end`, where it lies beside the other streams of that endpoint.
     pub fn port(&self, stream: usize, end: End) -> f64 {
         let streams = &self.traffic.streams;
-        let station = end.of(&streams[stream]);
+        let endpoint = end.of(&streams[stream]);
         let bundle = |streams: &[Stream]| -> f64 {
-            streams.iter().filter(|it| end.of(it) == station).map(|it| self.thickness(it.rate.value) + SEAM_PX).sum()
+            streams.iter().filter(|it| end.of(it) == endpoint).map(|it| self.thickness(it.rate.value) + SEAM_PX).sum()
         };
-        self.lane(station).0 + (bundle(&streams[..stream]) - bundle(&streams[stream + 1..])) / 2.0
+        self.lane(endpoint).0 + (bundle(&streams[..stream]) - bundle(&streams[stream + 1..])) / 2.0
     }
 
     /// Returns the end at which the streams of a gap are farthest apart, and so have space for labels.
@@ -86,11 +86,11 @@ impl Layout<'_> {
     }
 
     fn stages(&self) -> usize {
-        self.traffic.stations.iter().map(|it| it.stage + 1).max().unwrap_or_default()
+        self.traffic.endpoints.iter().map(|it| it.stage + 1).max().unwrap_or_default()
     }
 
-    fn in_stage(&self, stage: usize) -> impl Iterator<Item = &Station> {
-        self.traffic.stations.iter().filter(move |it| it.stage == stage)
+    fn in_stage(&self, stage: usize) -> impl Iterator<Item = &StreamEndpoint> {
+        self.traffic.endpoints.iter().filter(move |it| it.stage == stage)
     }
 
     fn most_in_stage(&self) -> usize {

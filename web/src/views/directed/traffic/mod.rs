@@ -4,7 +4,7 @@ mod layout;
 
 use std::fmt::Write;
 
-use lab_lessons::step::picture::{Rate, Station, Traffic};
+use lab_lessons::step::picture::{Rate, StreamEndpoint, Traffic};
 use yew::prelude::*;
 
 use self::layout::{End, Layout};
@@ -21,8 +21,9 @@ const MAX_PILE: i64 = 1000;
 
 impl Cx<'_> {
     pub(super) fn traffic(&self, traffic: &Traffic) -> Html {
-        let marks = |Station { card, .. }: &Station| (self.lit(&card.party.part), self.subject(&card.name));
-        let emphasis = Vec::from_iter(traffic.stations.iter().map(marks));
+        let marks =
+            |StreamEndpoint { card, .. }: &StreamEndpoint| (self.lit(&card.participant.part), self.subject(&card.name));
+        let emphasis = Vec::from_iter(traffic.endpoints.iter().map(marks));
         html! { <TrafficView traffic={traffic.clone()} is_narrow={self.geometry.is_narrow} {emphasis} /> }
     }
 }
@@ -31,7 +32,7 @@ impl Cx<'_> {
 struct Props {
     traffic: Traffic,
     is_narrow: bool,
-    /// The class of each station that the learner points at, and the name by which callouts find it.
+    /// The class of each endpoint that the learner points at, and the name by which callouts find it.
     emphasis: Vec<(Option<&'static str>, String)>,
 }
 
@@ -45,9 +46,9 @@ fn TrafficView(props: &Props) -> Html {
 
     let mut wires = Vec::new();
     let mut marks = Vec::new();
-    for (index, station) in traffic.stations.iter().enumerate() {
-        marks.push(layout.station(index, props.emphasis[index].clone()));
-        marks.push(layout.limit(station.limit.as_ref(), index, End::Sender, layout.lane(index).0));
+    for (index, endpoint) in traffic.endpoints.iter().enumerate() {
+        marks.push(layout.endpoint(index, props.emphasis[index].clone()));
+        marks.push(layout.limit(endpoint.limit.as_ref(), index, End::Sender, layout.lane(index).0));
     }
     for (index, stream) in traffic.streams.iter().enumerate() {
         let end = layout.open_end(stream);
@@ -68,29 +69,29 @@ fn TrafficView(props: &Props) -> Html {
 }
 
 impl Layout<'_> {
-    fn station(&self, index: usize, (emphasis, subject): (Option<&'static str>, String)) -> Html {
-        let station = &self.traffic.stations[index];
-        let party = &station.card.party;
+    fn endpoint(&self, index: usize, (emphasis, subject): (Option<&'static str>, String)) -> Html {
+        let endpoint = &self.traffic.endpoints[index];
+        let participant = &endpoint.card.participant;
         let (middle, lane) = self.lane(index);
         let size = (lane - 5.0).min(if self.is_narrow { 300.0 } else { 170.0 });
-        let span = self.span(station.stage);
-        // A wide station has its pile beside its name, and any other below it.
+        let span = self.span(endpoint.stage);
+        // A wide endpoint has its pile beside its name, and any other below it.
         let is_wide = size > 200.0;
         let (width, height) = self.point(span.1 - span.0, size);
         let aspect = if is_wide { width / 2.0 / height } else { width / (height - 40.0).max(20.0) };
         html! {
-            <div class={classes!("tf-station", "dr-card", "dr-part", tone_class(party.tone), is_wide.then_some("is-wide"), emphasis)}
-                style={self.rectangle(span, (middle, size))} data-part={party.part.clone()} data-subject={subject}>
-                { who(party) }
-                if let Some(percent) = station.card.gauge { <span class="dr-gauge"><i style={format!("width:{percent}%")} /></span> }
-                { station.pile.map(|(waiting, most)| pile(waiting, most, aspect)) }
+            <div class={classes!("tf-station", "dr-card", "dr-part", tone_class(participant.tone), is_wide.then_some("is-wide"), emphasis)}
+                style={self.rectangle(span, (middle, size))} data-part={participant.part.clone()} data-subject={subject}>
+                { who(participant) }
+                if let Some(percent) = endpoint.card.gauge { <span class="dr-gauge"><i style={format!("width:{percent}%")} /></span> }
+                { endpoint.pile.map(|(waiting, most)| pile(waiting, most, aspect)) }
             </div>
         }
     }
 
     fn wire(&self, index: usize) -> Html {
         let stream = &self.traffic.streams[index];
-        let (start, tip) = self.gap(self.traffic.stations[stream.from].stage);
+        let (start, tip) = self.gap(self.traffic.endpoints[stream.from].stage);
         let [from, to] = [End::Sender, End::Receiver].map(|end| self.port(index, end));
         let straight = (tip - start) * STRAIGHT;
         let middle = start.midpoint(tip);
@@ -121,14 +122,14 @@ impl Layout<'_> {
     }
 
     /// Draws a limit as a pipe, which the permitted rate would fill.
-    fn limit(&self, limit: Option<&Rate>, station: usize, end: End, middle: f64) -> Html {
+    fn limit(&self, limit: Option<&Rate>, endpoint: usize, end: End, middle: f64) -> Html {
         let Some(limit) = limit else { return Html::default() };
-        self.mark("tf-limit", limit, station, end, (middle, self.thickness(limit.value) + WALLS_PX))
+        self.mark("tf-limit", limit, endpoint, end, (middle, self.thickness(limit.value) + WALLS_PX))
     }
 
-    /// Draws a labelled box over the straight part of the wires at one `end` of which `station` stands.
-    fn mark(&self, kind: &'static str, rate: &Rate, station: usize, end: End, across: (f64, f64)) -> Html {
-        let stage = self.traffic.stations[station].stage;
+    /// Draws a labelled box over the straight part of the wires at one `end` of which `endpoint` stands.
+    fn mark(&self, kind: &'static str, rate: &Rate, endpoint: usize, end: End, across: (f64, f64)) -> Html {
+        let stage = self.traffic.endpoints[endpoint].stage;
         let (start, tip) = self.gap(if let End::Sender = end { stage } else { stage - 1 });
         let straight = ((tip - start) * STRAIGHT).max(2.0 * ARROW_PX);
         let (side, span) = match end {
@@ -136,7 +137,7 @@ impl Layout<'_> {
             End::Receiver => ("at-receiver", (tip - straight - ARROW_PX / 2.0, tip - ARROW_PX)),
         };
 
-        let lane = self.lane(station).1;
+        let lane = self.lane(endpoint).1;
         let is_crowded = self.is_narrow && lane < 150.0;
         let space = match () {
             () if is_crowded => lane,

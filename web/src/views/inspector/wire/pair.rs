@@ -14,7 +14,7 @@ use crate::state::{
 /// One message of a request-response pair. `id` identifies its `Sent` event, and `facts` holds details such as its
 /// sender, receiver and API key.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Half {
+pub struct PairMessage {
     pub id: EventId,
     pub sent_at: Time,
     pub facts: FrameFacts,
@@ -24,8 +24,8 @@ pub struct Half {
 /// the page hides that message as routine traffic, such as a heartbeat.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pair {
-    pub request: Option<Half>,
-    pub response: Option<Half>,
+    pub request: Option<PairMessage>,
+    pub response: Option<PairMessage>,
 }
 
 /// Returns the request-response pair that a message belongs to. `chosen` is the ID of the message's `Sent` event, and
@@ -43,12 +43,12 @@ pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -
     let other = lab.history(|history| {
         history.until(snapshot.now).iter().rev().find_map(|event| match &event.kind {
             EventKind::Sent(facts) if fits(facts) => {
-                Some(Half { id: event.id, sent_at: event.at, facts: (**facts).clone() })
+                Some(PairMessage { id: event.id, sent_at: event.at, facts: (**facts).clone() })
             }
             _ => None,
         })
     });
     let sent_at = lab.event(chosen).map_or(Time::ZERO, |event| event.at);
-    let this = Some(Half { id: chosen, sent_at, facts: facts.clone() });
+    let this = Some(PairMessage { id: chosen, sent_at, facts: facts.clone() });
     if facts.response { Pair { request: other, response: this } } else { Pair { request: this, response: other } }
 }

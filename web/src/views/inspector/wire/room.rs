@@ -11,7 +11,7 @@ use super::{
     badge,
     bytes::BytesOf,
     bytes_of, listed,
-    pair::{self, Half},
+    pair::{self, PairMessage},
     sequence::Sequence,
     title,
 };
@@ -102,7 +102,7 @@ fn exchange(lab: &Lab, snapshot: &Snapshot, id: EventId, facts: &FrameFacts) -> 
     }
 }
 
-fn half(lab: &Lab, half: Option<&Half>, none: &str) -> Html {
+fn half(lab: &Lab, half: Option<&PairMessage>, none: &str) -> Html {
     let Some(half) = half else {
         return html! { <section class="half"><p class="mid" style="padding:16px 20px">{ none }</p></section> };
     };

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use lab_runtime::{machine::Time, trace::Names, view::ClusterView};
 use yew::prelude::*;
 
-use super::pair::{Half, Pair};
+use super::pair::{Pair, PairMessage};
 use crate::{base::pace, views::widgets::chip::Chip};
 
 const WIDTH: f64 = 1080.0;
@@ -54,7 +54,7 @@ pub fn Sequence(props: &SequenceProps) -> Html {
 
 /// Renders one message as a line between the SVG points `from` and `to`, labelled with its send and arrival times. The
 /// part that it has not travelled by `now` is dashed.
-fn flight(half: &Half, now: Time, from: (f64, f64), to: (f64, f64)) -> Html {
+fn flight(half: &PairMessage, now: Time, from: (f64, f64), to: (f64, f64)) -> Html {
     let arrives = half.facts.arrives_at;
     let whole = arrives.0.saturating_sub(half.sent_at.0).max(1) as f64;
     let share = (now.0.saturating_sub(half.sent_at.0) as f64 / whole).clamp(0.0, 1.0);
@@ -78,7 +78,7 @@ fn flight(half: &Half, now: Time, from: (f64, f64), to: (f64, f64)) -> Html {
 }
 
 fn description(pair: &Pair) -> String {
-    let say = |half: &Half, what: &str| {
+    let say = |half: &PairMessage, what: &str| {
         format!("{what} sent {}, arrives {}", pace::seconds(half.sent_at), pace::seconds(half.facts.arrives_at))
     };
     let request = pair.request.as_ref().map(|q| say(q, "request")).unwrap_or_else(|| "request not shown".into());

@@ -30,7 +30,7 @@ const LANES: usize = 5;
 const MAX_RULES: usize = 3;
 
 /// A client's way to one resource.
-struct Door<'a> {
+struct ResourceAccess<'a> {
     client: &'a ClientView,
     /// The resource's type, which is `topic` or `group`, and its name.
     resource: [&'a str; 2],
@@ -58,16 +58,17 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView) ->
     let mut used = Vec::new();
     for (client, [inner, outer]) in producer.into_iter().chain(consumers) {
         let y = lane(inner.min(outer)).y + 2.0;
-        party(cx, canvas, client, rect(0.0, y, client_width, lane(inner.max(outer)).bottom() - y - 2.0));
+        participant(cx, canvas, client, rect(0.0, y, client_width, lane(inner.max(outer)).bottom() - y - 2.0));
 
-        let mut doors = vec![Door { client, resource: ["topic", &name.topic], lane: lane(inner) }];
+        let mut resource_accesses =
+            vec![ResourceAccess { client, resource: ["topic", &name.topic], lane: lane(inner) }];
         if let ClientView::Consumer(consumer) = client
             && let Some(group) = &consumer.group_id
         {
-            doors.push(Door { client, resource: ["group", group], lane: lane(outer) });
+            resource_accesses.push(ResourceAccess { client, resource: ["group", group], lane: lane(outer) });
         }
-        for door in doors.iter().filter(|_| client.who().process != ProcessState::Down) {
-            used.extend(door.draw(cx, canvas, security, wall));
+        for resource_access in resource_accesses.iter().filter(|_| client.who().process != ProcessState::Down) {
+            used.extend(resource_access.draw(cx, canvas, security, wall));
         }
     }
 
@@ -84,7 +85,7 @@ fn resource_card(cx: &Cx<'_>, lanes: Rect) -> Rect {
     rect(lanes.right(), lanes.y + 3.0, cx.width - lanes.right() - cx.pick(8.0, 3.0), lanes.h - 6.0)
 }
 
-fn party<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &'a ClientView, area: Rect) {
+fn participant<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &'a ClientView, area: Rect) {
     let who = client.who();
     let access = security::access(client);
     let (glyph, received) = match client {
@@ -104,7 +105,7 @@ fn party<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &'a ClientView, area: Rec
     canvas.part(cx, [&format!("client:{}", who.name), &widgets::title_of(cx, who.name)], [glyph, class], area, content);
 }
 
-impl Door<'_> {
+impl ResourceAccess<'_> {
     /// Draws the door in the wall at `x`, with its wire. Returns the rule that has decided it, if there is one.
     fn draw<'s>(&self, cx: &Cx<'_>, canvas: &mut Canvas, security: &'s SecurityView, x: f64) -> Option<&'s AclView> {
         let [kind, name] = self.resource;

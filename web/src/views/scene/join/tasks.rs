@@ -17,7 +17,7 @@ use crate::{
         },
         widgets::{
             geometry::{Rect, Wire, rect},
-            log::record::{Chip, Look, Shape},
+            log::record::{Chip, Shape, TileStyle},
         },
     },
 };
@@ -177,7 +177,9 @@ fn letter(cx: &Cx<'_>, key: &str) -> Html {
 /// Returns the newest value of each key in a partition, in order of first appearance.
 fn keys<'a>(cx: &Cx<'a>, name: &TopicPartition) -> Vec<(&'a str, &'a str)> {
     let mut keys: Vec<(&str, &str)> = Vec::new();
-    for record in cx.log(name).into_iter().flat_map(|log| &log.tail).filter(|it| Chip::of(it).look != Look::Control) {
+    for record in
+        cx.log(name).into_iter().flat_map(|log| &log.tail).filter(|it| Chip::of(it).look != TileStyle::Control)
+    {
         let Some(key) = record.key.as_deref() else { continue };
         match keys.iter_mut().find(|(known, _)| *known == key) {
             Some(known) => known.1 = &record.value,

@@ -26,7 +26,7 @@ use crate::{
 const MAX_RECORDS: i64 = 9;
 
 /// A buffer on the way from the page cache.
-struct Stage {
+struct CopyBuffer {
     part: &'static str,
     title: &'static str,
     glyph: &'static str,
@@ -36,12 +36,12 @@ struct Stage {
     cell: [usize; 2],
 }
 
-const PLAIN: [Stage; 1] =
-    [Stage { part: "socket:plain", title: "Socket", glyph: "plug", call: "sendfile()", cell: [0, 1] }];
-const ENCRYPTED: [Stage; 3] = [
-    Stage { part: "buffer", title: "Buffer", glyph: "copy", call: "Copy in", cell: [1, 0] },
-    Stage { part: "tls", title: "Encrypted", glyph: "lock", call: "Encrypt", cell: [2, 0] },
-    Stage { part: "socket:tls", title: "TLS socket", glyph: "plug", call: "Copy out", cell: [2, 1] },
+const PLAIN: [CopyBuffer; 1] =
+    [CopyBuffer { part: "socket:plain", title: "Socket", glyph: "plug", call: "sendfile()", cell: [0, 1] }];
+const ENCRYPTED: [CopyBuffer; 3] = [
+    CopyBuffer { part: "buffer", title: "Buffer", glyph: "copy", call: "Copy in", cell: [1, 0] },
+    CopyBuffer { part: "tls", title: "Encrypted", glyph: "lock", call: "Encrypt", cell: [2, 0] },
+    CopyBuffer { part: "socket:tls", title: "TLS socket", glyph: "plug", call: "Copy out", cell: [2, 1] },
 ];
 
 fn cell(cx: &Cx<'_>, [column, row]: [usize; 2]) -> Rect {
@@ -71,7 +71,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, leader: NodeId) -> f64 {
 }
 
 /// Draws `stages`, and the first consumer whose responses pass them.
-fn way(cx: &Cx<'_>, canvas: &mut Canvas, stages: &[Stage], uses_tls: bool) {
+fn way(cx: &Cx<'_>, canvas: &mut Canvas, stages: &[CopyBuffer], uses_tls: bool) {
     let name = &cx.subject.partition;
     let consumers = widgets::consumers_of(cx, &name.topic);
     let Some(consumer) = consumers.iter().find(|it| it.access.protocol.uses_tls() == uses_tls) else { return };

@@ -19,7 +19,7 @@ const MAX_CHARS: usize = 32;
 pub(crate) const FAILED: &str = "failed";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Look {
+pub(crate) enum TileStyle {
     #[default]
     Solid,
     /// The record is drawn as an outline, because it is not yet below the high watermark or not yet acknowledged to its
@@ -35,7 +35,7 @@ pub(crate) enum Look {
 pub(crate) struct Chip {
     pub key: Option<String>,
     pub value: String,
-    pub look: Look,
+    pub look: TileStyle,
     /// Whether the record is drawn dimmed, for example because it was aborted or the lesson step highlights other keys.
     pub is_faded: bool,
     pub is_lit: bool,
@@ -49,7 +49,7 @@ pub(crate) struct Chip {
 
 impl Chip {
     pub(crate) fn of(record: &RecordView) -> Self {
-        let marker = |value: &str| Self { value: value.into(), look: Look::Control, ..Self::default() };
+        let marker = |value: &str| Self { value: value.into(), look: TileStyle::Control, ..Self::default() };
         let tag = match record.transaction {
             InTransaction::CommitMarker => return marker("commit"),
             InTransaction::AbortMarker => return marker("abort"),
@@ -81,17 +81,17 @@ impl Chip {
     }
 
     pub(crate) fn hollow(self, is_hollow: bool) -> Self {
-        if is_hollow { Self { look: Look::Hollow, ..self } } else { self }
+        if is_hollow { Self { look: TileStyle::Hollow, ..self } } else { self }
     }
 
     /// Describes the record for screen readers, as in `key ana, value tea, not committed`.
     fn description(&self) -> String {
         let key = self.key.as_ref().map_or_else(|| "no key".to_owned(), |key| format!("key {key}"));
         let state = match self.look {
-            Look::Control => return format!("{} marker", self.value),
-            Look::Hollow => ", not committed",
-            Look::Truncated => ", truncated",
-            Look::Solid => "",
+            TileStyle::Control => return format!("{} marker", self.value),
+            TileStyle::Hollow => ", not committed",
+            TileStyle::Truncated => ", truncated",
+            TileStyle::Solid => "",
         };
         let tag = self.tag.map(|tag| format!(", {tag}")).unwrap_or_default();
         let detail = self.tag_detail.as_ref().map(|detail| format!(": {detail}")).unwrap_or_default();
@@ -101,10 +101,10 @@ impl Chip {
 
     fn classes(&self, shape: Shape, key: &KeyStyle) -> Classes {
         let look = match self.look {
-            Look::Solid => None,
-            Look::Hollow => Some("is-hollow"),
-            Look::Truncated => Some("is-truncated"),
-            Look::Control => Some("is-control"),
+            TileStyle::Solid => None,
+            TileStyle::Hollow => Some("is-hollow"),
+            TileStyle::Truncated => Some("is-truncated"),
+            TileStyle::Control => Some("is-control"),
         };
         classes!(
             "sc-record",
@@ -121,7 +121,7 @@ impl Chip {
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =
-            self.look != Look::Control && (self.key.is_some() || matches!(shape, Shape::Letter | Shape::Badge));
+            self.look != TileStyle::Control && (self.key.is_some() || matches!(shape, Shape::Letter | Shape::Badge));
         let name = self.key.as_ref().filter(|_| matches!(shape, Shape::Tile | Shape::Row));
         let value = match shape {
             Shape::Letter if has_key => None,

@@ -14,7 +14,7 @@ use crate::cause::faults;
 
 /// The actions of one moment, if any are known, and their effects.
 #[derive(Default)]
-pub(super) struct Plot {
+pub(super) struct NarrativeFacts {
     pub number: u64,
     pub began: Time,
     pub actions: Vec<Event>,
@@ -37,13 +37,13 @@ pub(super) struct Plot {
     pub unrepaired: Vec<Event>,
     /// The time at which the last of its faults ended.
     pub repaired: Option<Time>,
-    /// Whether it ends the fault of an earlier plot.
+    /// Whether it ends the fault of an earlier narrative.
     pub is_repair: bool,
     pub facts: Vec<Fact>,
     pub symptoms: Vec<(Time, Symptom)>,
 }
 
-impl Plot {
+impl NarrativeFacts {
     /// Returns the nodes that were acted on, including both ends of each link.
     pub fn nodes(&self) -> Vec<NodeId> {
         let mut nodes = Vec::from_iter(self.reconnected.filter(|_| self.has_action(&EventKind::LinksHealed)));
@@ -90,7 +90,7 @@ impl Plot {
 /// The narrative to which an event belongs.
 #[derive(Clone, Copy)]
 pub(super) struct Origin {
-    pub plot: u64,
+    pub narrative: u64,
     /// The time of the action at the root of the event's causal chain, if there is one.
     pub acted: Option<Time>,
 }

@@ -21,12 +21,12 @@ use super::{
 use crate::{course::glossary, format::model::Lesson, run::progress::Progress};
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Cast {
+pub(super) struct StepParticipants {
     pub exchanges: Vec<Exchange>,
     /// The scenario's clients at the ending. Any other writer is a broker or a console tool.
     pub clients: Vec<NodeId>,
     /// For each row that is a shelf, its holder if it has one.
-    pub holders: Vec<Option<Holder>>,
+    pub holders: Vec<Option<ShelfOwner>>,
     /// Whether the controller changes the leader of a drawn partition.
     pub has_election: bool,
     /// Each node that has lost power, with the time. Its view cannot tell that from a crash.
@@ -54,7 +54,7 @@ pub(super) enum Role {
 
 /// The owner of the items on a shelf, as the lesson declares it.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Holder {
+pub(super) enum ShelfOwner {
     Client(NodeId),
     /// An application's state store.
     Store(NodeId),
@@ -63,10 +63,10 @@ pub(super) enum Holder {
     Table(String),
 }
 
-impl Cast {
+impl StepParticipants {
     pub fn of(lesson: &Lesson, plan: &Plan, ending: &Progress) -> Self {
         let is_drawn = |fact: &Fact| plan.rows.iter().flat_map(|row| &row.columns).any(|it| is_about(fact, &it.0));
-        let mut cast = Self {
+        let mut participants = Self {
             exchanges: Vec::new(),
             clients: ending
                 .evidence
@@ -82,7 +82,7 @@ impl Cast {
             power_losses: Vec::new(),
             terms: vec!["in-sync replicas", "coordinator"],
         };
-        cast.terms.retain(|term| is_introduced(lesson, plan.opening.step, term));
+        participants.terms.retain(|term| is_introduced(lesson, plan.opening.step, term));
 
         for fact in ending.evidence.facts() {
             let (field, role): (_, fn(NodeId) -> Role) = match fact.name {
@@ -103,10 +103,10 @@ impl Cast {
                 false => places::state(premise, client.id).is_some_and(|it| it != ProcessState::Down),
             };
             if !is_past || is_still_active() {
-                cast.add(role(client.id), &fact.field("topic").to_string(), is_scripted || is_past);
+                participants.add(role(client.id), &fact.field("topic").to_string(), is_scripted || is_past);
             }
         }
-        cast
+        participants
     }
 
     /// Adds what only `world` shows: power losses, and the exchanges from the event with the number `since` on.
@@ -175,19 +175,19 @@ impl Cast {
     }
 
     /// Returns the index of the row that is the shelf of `holder`.
-    pub fn shelf(&self, holder: &Holder) -> Option<usize> {
+    pub fn shelf(&self, holder: &ShelfOwner) -> Option<usize> {
         self.holders.iter().position(|it| it.as_ref() == Some(holder))
     }
 
     /// Returns the index of the shelf on which `client` keeps its records, or else that of its `group`.
     pub fn shelf_of(&self, client: NodeId, group: Option<&String>) -> Option<usize> {
-        let own = self.shelf(&Holder::Client(client)).or_else(|| self.shelf(&Holder::Store(client)));
-        own.or_else(|| self.shelf(&Holder::Group(group?.clone())))
+        let own = self.shelf(&ShelfOwner::Client(client)).or_else(|| self.shelf(&ShelfOwner::Store(client)));
+        own.or_else(|| self.shelf(&ShelfOwner::Group(group?.clone())))
     }
 }
 
 /// Returns the holder of a shelf: its `part`, or else the table or application from which it takes its items.
-fn holder(lesson: &Lesson, plan: &Plan, ending: &Progress, source: &Source) -> Option<Holder> {
+fn holder(lesson: &Lesson, plan: &Plan, ending: &Progress, source: &Source) -> Option<ShelfOwner> {
     let Source::Declared(index) = source else { return None };
     let opening = &plan.opening;
     let RowKind::Shelf { part, keys, values, .. } = &opening.spec(lesson).rows[*index].kind else { return None };
@@ -200,11 +200,11 @@ fn holder(lesson: &Lesson, plan: &Plan, ending: &Progress, source: &Source) -> O
     let part = part.as_ref().map(|part| opening.variables.fill(part));
     let part = part.or_else(|| argument("table")).or_else(|| argument("application"))?;
     match part.split_once(':')? {
-        ("producer" | "consumer", _) => places::process(evidence.view(), &part).map(Holder::Client),
-        ("application", _) => places::process(evidence.view(), &part).map(Holder::Store),
-        ("group", name) => Some(Holder::Group(name.into())),
-        ("partition", name) => Some(Holder::Partition(name.into())),
-        ("table", name) => Some(Holder::Table(name.into())),
+        ("producer" | "consumer", _) => places::process(evidence.view(), &part).map(ShelfOwner::Client),
+        ("application", _) => places::process(evidence.view(), &part).map(ShelfOwner::Store),
+        ("group", name) => Some(ShelfOwner::Group(name.into())),
+        ("partition", name) => Some(ShelfOwner::Partition(name.into())),
+        ("table", name) => Some(ShelfOwner::Table(name.into())),
         _ => None,
     }
 }

@@ -13,20 +13,20 @@ use lab_runtime::{
     },
 };
 
-use super::{Actor, Area, Contents, Source, Station, Stored, Table, TableRow, Wire, wiring::position};
+use super::{Actor, Area, Contents, DataStore, Source, Stored, Table, TableRow, Wire, wiring::position};
 use crate::{
     activity::is_drawn,
     marks,
-    rows::{Party, Tile, TileKind, Tone},
+    rows::{Participant, Tile, TileKind, Tone},
 };
 
-/// The most records of a station that even a wide picture has space for.
+/// The most records of a data store that even a wide picture has space for.
 const MAX_RECORDS: usize = 16;
 const WAITS: (&str, Tone) = ("waits", Tone::Bad);
 
 impl Source<'_> {
-    /// Returns the stations in their order, and gives each of `actors` the tables that it alone uses.
-    pub(super) fn stations(&self, actors: &mut [Actor], wires: &[Wire]) -> Vec<Station> {
+    /// Returns the data stores in their order, and gives each of `actors` the tables that it alone uses.
+    pub(super) fn data_stores(&self, actors: &mut [Actor], wires: &[Wire]) -> Vec<DataStore> {
         let users = |name: &str| -> Vec<usize> {
             let joins = |a: &str, b: &str| wires.iter().any(|wire| wire.from == a && wire.to == b);
             (0..actors.len()).filter(|at| joins(&actors[*at].name, name) || joins(name, &actors[*at].name)).collect()
@@ -48,13 +48,13 @@ impl Source<'_> {
                 if let ([owner], false) = (&users(name)[..], is_shared) {
                     owned.push((*owner, table));
                 } else if let Some(rank) = rank(name, name) {
-                    let party = table.party.clone();
+                    let participant = table.participant.clone();
                     let contents = Contents::Rows(table);
                     ranked.push((
                         rank,
-                        Station {
+                        DataStore {
                             name: name.clone(),
-                            party,
+                            participant,
                             area: Area::Database,
                             is_atomic,
                             is_minor: false,
@@ -81,9 +81,9 @@ impl Source<'_> {
             actors[owner].tables.push(table);
         }
         ranked.order_by_key(|(rank, _)| *rank);
-        let areas = Vec::from_iter(ranked.iter().map(|(_, station)| station.area));
-        ranked.order_by_key(|(_, station)| areas.iter().position(|area| *area == station.area));
-        ranked.into_iter().map(|(_, station)| station).collect()
+        let areas = Vec::from_iter(ranked.iter().map(|(_, data_store)| data_store.area));
+        ranked.order_by_key(|(_, data_store)| areas.iter().position(|area| *area == data_store.area));
+        ranked.into_iter().map(|(_, data_store)| data_store).collect()
     }
 
     /// Returns the topics, tables and queues that each drawn client uses, its inputs first.
@@ -151,11 +151,11 @@ impl Source<'_> {
         if table.rows == rows.len() && rows.iter().all(|row| rows.iter().filter(|it| it.key == row.key).count() == 1) {
             rows.order_by_key(|row| written.iter().position(|key| **key == row.key));
         }
-        let party = external_party("table", &table.name, database, String::new());
-        Table { name: table.name.clone(), party, rows, size: table.rows }
+        let participant = external_participant("table", &table.name, database, String::new());
+        Table { name: table.name.clone(), participant, rows, size: table.rows }
     }
 
-    fn partition(&self, headline: &Headline, is_whole_topic: bool) -> Station {
+    fn partition(&self, headline: &Headline, is_whole_topic: bool) -> DataStore {
         let name = &headline.partition.name;
         let log = self.view.replica(NodeId(headline.partition.leader), name);
         let log = log.or_else(|| self.view.furthest_replica(name));
@@ -192,9 +192,9 @@ impl Source<'_> {
 
         let (state, tone) = if headline.partition.leader < 0 { ("Offline", Tone::Down) } else { ("", Tone::Plain) };
         let title = if is_whole_topic { name.topic.clone() } else { name.to_string() };
-        Station {
+        DataStore {
             name: name.to_string(),
-            party: Party { part: format!("partition:{name}"), name: title, state: state.into(), tone },
+            participant: Participant { part: format!("partition:{name}"), name: title, state: state.into(), tone },
             area: Area::Kafka,
             is_minor: self.is_minor(&name.topic),
             is_atomic: false,
@@ -287,7 +287,7 @@ fn is_repeated(log: &ReplicaView, offset: i64) -> bool {
     earlier.any(|it| it.value == record.value && it.headers.contains(id))
 }
 
-fn queue(broker: &ExternalView, queue: &QueueView) -> Station {
+fn queue(broker: &ExternalView, queue: &QueueView) -> DataStore {
     let messages = queue.messages.iter().map(|message| {
         let (remark, tone) = if message.holder.is_some() { ("unacked", Tone::Leader) } else { WAITS };
         let key = Some(message.key.clone()).filter(|key| !key.is_empty());
@@ -300,9 +300,9 @@ fn queue(broker: &ExternalView, queue: &QueueView) -> Station {
         0 => String::new(),
         acked => format!("{acked} deleted"),
     };
-    Station {
+    DataStore {
         name: queue.name.clone(),
-        party: external_party("queue", &queue.name, broker, state),
+        participant: external_participant("queue", &queue.name, broker, state),
         area: Area::QueueBroker,
         is_minor: false,
         is_atomic: false,
@@ -311,7 +311,7 @@ fn queue(broker: &ExternalView, queue: &QueueView) -> Station {
     }
 }
 
-fn external_party(kind: &str, name: &str, host: &ExternalView, state: String) -> Party {
+fn external_participant(kind: &str, name: &str, host: &ExternalView, state: String) -> Participant {
     let (state, tone) = marks::process_state(host.process).map_or((state, Tone::Plain), |(it, tone)| (it.into(), tone));
-    Party { part: format!("{kind}:{name}"), name: name.into(), state, tone }
+    Participant { part: format!("{kind}:{name}"), name: name.into(), state, tone }
 }
