@@ -57,7 +57,7 @@ fn print_run(lesson: &Lesson, run: &StepRun, has_events: bool) {
         run.starts_at().as_ms(),
         run.waiting_plan(lesson).draw(lesson, &run.premise.progress, false)
     );
-    for event in run.plan.events(&run.ending.progress).iter().filter(|_| has_events) {
+    for event in run.plan.facts(&run.ending.progress).iter().filter(|_| has_events) {
         let fields: Vec<String> = event.fields.iter().map(|(name, value)| format!("{name}: {value}")).collect();
         println!("   {} {}{{{}}}", event.at.as_ms(), event.name, fields.join(", "));
     }

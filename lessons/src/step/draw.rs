@@ -10,8 +10,11 @@ mod tiers;
 mod traffic;
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_runtime::view::{ClusterView, ProcessState, ReplicaView};
-use lab_sim::goal::{Expr, Fact, Value};
+use lab_runtime::{
+    trace::EventKind,
+    view::{ClusterView, ProcessState, ReplicaView},
+};
+use lab_sim::goal::{Expr, ObservedEvent, Value};
 
 pub(super) use self::declared::series;
 use super::{
@@ -133,12 +136,16 @@ impl Context<'_> {
 
     /// Returns the state of a consumer that is not running.
     fn stop_of(&self, reader: &str) -> (&'static str, Tone) {
-        let is_stop = |fact: &&Fact| fact.name == "ConsumerStop" && has(fact, "reader", reader);
-        match self.progress.evidence.facts().iter().rfind(is_stop) {
-            Some(stop) if stop.field("graceful").is_true() => ("Stopped", Tone::Absent),
+        match self.events().rfind(|it| it.stops_client(reader)) {
+            Some(stop) if stop.kind == EventKind::StopAsked => ("Stopped", Tone::Absent),
             Some(_) => ("Crashed", Tone::Down),
             None => ("Not running", Tone::Absent),
         }
+    }
+
+    /// Returns the events since the lesson began.
+    fn events(&self) -> impl DoubleEndedIterator<Item = &ObservedEvent> + Clone {
+        self.progress.evidence.events_since(0)
     }
 
     fn value(&self, expr: &Expr) -> Value {
@@ -156,15 +163,6 @@ pub(super) fn leader_log<'a>(view: &'a ClusterView, partition: &TopicPartition) 
     let headline = view.headline().into_iter().find(|it| it.partition.name == *partition);
     let leader = headline.and_then(|it| view.replica(NodeId(it.partition.leader), partition));
     leader.or_else(|| view.furthest_replica(partition))
-}
-
-pub(super) fn is_about(event: &Fact, partition: &TopicPartition) -> bool {
-    has(event, "topic", &partition.topic) && event.field("partition") == Value::from(partition.partition)
-}
-
-/// Whether the `field` of `event` is `text`.
-pub(super) fn has(event: &Fact, field: &str, text: &str) -> bool {
-    event.fields.iter().any(|(name, value)| *name == field && matches!(value, Value::Text(it) if it == text))
 }
 
 pub(super) fn capitalized(text: &str) -> String {

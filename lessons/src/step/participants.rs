@@ -10,14 +10,9 @@ use lab_runtime::{
     trace::{EventKind, PipelineEvent},
     view::{Action, ClusterView, ProcessState},
 };
-use lab_sim::{goal::Fact, sim::World};
+use lab_sim::{goal::ObservedEvent, sim::World};
 
-use super::{
-    Captions, Plan, RowKind,
-    draw::{has, is_about},
-    places,
-    plan::Source,
-};
+use super::{Captions, Plan, RowKind, places, plan::Source};
 use crate::{course::glossary, format::model::Lesson, run::progress::Progress};
 
 #[derive(Clone, Debug, Default)]
@@ -65,7 +60,13 @@ pub(super) enum ShelfOwner {
 
 impl StepParticipants {
     pub fn of(lesson: &Lesson, plan: &Plan, ending: &Progress) -> Self {
-        let is_drawn = |fact: &Fact| plan.rows.iter().flat_map(|row| &row.columns).any(|it| is_about(fact, &it.0));
+        let is_drawn_election = |event: &ObservedEvent| {
+            let EventKind::PartitionChanged { partition, leader, previous_leader, .. } = &event.kind else {
+                return false;
+            };
+            let mut drawn = plan.rows.iter().flat_map(|row| &row.columns);
+            leader != previous_leader && *leader >= 0 && drawn.any(|it| it.0 == *partition)
+        };
         let mut participants = Self {
             exchanges: Vec::new(),
             clients: ending
@@ -78,32 +79,34 @@ impl StepParticipants {
                 .map(|it| it.id)
                 .collect(),
             holders: plan.rows.iter().map(|row| holder(lesson, plan, ending, &row.source)).collect(),
-            has_election: plan.events(ending).iter().any(|it| it.name == "LeaderElected" && is_drawn(it)),
+            has_election: plan.events(ending).any(is_drawn_election),
             power_losses: Vec::new(),
             terms: vec!["in-sync replicas", "coordinator"],
         };
         participants.terms.retain(|term| is_introduced(lesson, plan.opening.step, term));
 
-        for fact in ending.evidence.facts() {
-            let (field, role): (_, fn(NodeId) -> Role) = match fact.name {
-                "Produced" | "BatchSent" => ("producer", Role::Writer),
-                "Delivered" => ("reader", Role::Reader),
+        for event in ending.evidence.events_since(0) {
+            let (partition, role): (_, fn(NodeId) -> Role) = match &event.kind {
+                EventKind::RecordBuffered { partition, .. } | EventKind::BatchSent { partition, .. } => {
+                    (partition, Role::Writer)
+                }
+                EventKind::RecordsRead { partition, .. } => (partition, Role::Reader),
                 _ => continue,
             };
             let mut clients = ending.evidence.view().clients.iter().map(|client| client.who());
-            let Some(client) = clients.find(|client| has(fact, field, client.name)) else { continue };
+            let Some(client) = clients.find(|client| client.name == event.node_name) else { continue };
 
             // A producer sends because the step tells it to. What another client does is an outcome, so only its past
             // may be drawn in advance.
             let is_scripted = client.kind == NodeKind::Producer;
-            let is_past = fact.event < plan.opening.since;
+            let is_past = event.number < plan.opening.since;
             let premise = &plan.opening.view;
             let is_still_active = || match is_scripted {
                 true => premise.producers().any(|it| it.id == client.id && it.waiting > 0),
                 false => places::state(premise, client.id).is_some_and(|it| it != ProcessState::Down),
             };
             if !is_past || is_still_active() {
-                participants.add(role(client.id), &fact.field("topic").to_string(), is_scripted || is_past);
+                participants.add(role(client.id), &partition.topic, is_scripted || is_past);
             }
         }
         participants

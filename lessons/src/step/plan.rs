@@ -7,8 +7,8 @@ use lab_common::{
     sorted::SortedSet,
 };
 use lab_picture::{nodes::Selection, system, system::System};
-use lab_runtime::{machine::Time, view::ClusterView};
-use lab_sim::goal::{Fact, Value, occurrences};
+use lab_runtime::{machine::Time, trace::EventKind, view::ClusterView};
+use lab_sim::goal::{Fact, ObservedEvent, Value, occurrences};
 
 use super::{
     Callout, Captions, MAX_COLUMNS, RowKind, StepSpec, draw, marks, of,
@@ -26,8 +26,6 @@ use crate::{
 
 /// Earlier records are added as context up to this number of columns.
 const CONTEXT_COLUMNS: i64 = 6;
-/// The events that change a row about records.
-const RECORD_EVENTS: [&str; 7] = ["Appended", "Delivered", "Processed", "Failed", "Dropped", "Acquired", "Settled"];
 
 /// What is known at a step's premise, and the samples taken since.
 #[derive(Clone, Debug)]
@@ -197,10 +195,15 @@ impl Plan {
         !self.opening.samples.is_empty()
     }
 
-    /// Returns the step's own events up to `progress`.
-    pub fn events<'a>(&self, progress: &'a Progress) -> &'a [Fact] {
+    /// Returns the step's own facts up to `progress`.
+    pub fn facts<'a>(&self, progress: &'a Progress) -> &'a [Fact] {
         let facts = progress.evidence.facts();
         &facts[facts.partition_point(|fact| fact.event < self.opening.since)..]
+    }
+
+    /// Returns the step's own events up to `progress`.
+    pub(super) fn events<'a>(&self, progress: &'a Progress) -> impl DoubleEndedIterator<Item = &'a ObservedEvent> {
+        progress.evidence.events_since(self.opening.since)
     }
 
     fn add_rows(&mut self, text: &str, spec: &StepSpec, view: &ClusterView) -> Option<()> {
@@ -388,10 +391,14 @@ impl Plan {
     /// Returns the first and last offset of `partition` that the step's events or callouts name, or else those of its
     /// newest records.
     fn touched(&self, partition: &TopicPartition, ending: &Progress) -> (i64, i64) {
-        let events = self.events(ending).iter().filter(|it| RECORD_EVENTS.contains(&it.name));
-        let events = events.filter(|event| draw::is_about(event, partition));
-        let mut offsets: Vec<i64> =
-            events.flat_map(|it| [it.field("offset"), it.field("last")]).filter_map(|it| it.as_int()).collect();
+        let mut offsets = Vec::new();
+        for event in self.events(ending).filter(|event| event.is_about(partition)) {
+            match event.kind {
+                EventKind::Appended { base_offset, last_offset, .. } => offsets.extend([base_offset, last_offset]),
+                _ => offsets.extend(event.records.iter().map(|record| record.offset)),
+            }
+        }
+
         let rows = self.rows.iter().filter(|row| row.columns.as_ref().is_some_and(|(of, _)| of == partition));
         offsets
             .extend(rows.flat_map(|row| &row.notes).flat_map(|note| note.offset.into_iter().chain(note.last_offset)));

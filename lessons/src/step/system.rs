@@ -1,7 +1,7 @@
 //! The part of a run that the row `system` needs beside the cluster's view.
 
 use lab_picture::system::is_relevant;
-use lab_runtime::trace::Event;
+use lab_runtime::trace::{Event, EventKind};
 
 use super::run::Moment;
 
@@ -21,8 +21,9 @@ impl SystemHistory {
             numbered.filter(|(_, it)| is_relevant(&it.kind)).map(|(number, it)| (number, it.clone())).collect();
 
         let mut writes = Vec::new();
-        for batch in ending.progress.evidence.facts().iter().filter(|fact| fact.name == "BatchSent") {
-            let write = (batch.field("producer").to_string(), batch.field("topic").to_string());
+        for event in ending.progress.evidence.events_since(0) {
+            let EventKind::BatchSent { partition, .. } = &event.kind else { continue };
+            let write = (event.node_name.clone(), partition.topic.clone());
             if !writes.contains(&write) {
                 writes.push(write);
             }

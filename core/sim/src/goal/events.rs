@@ -570,12 +570,12 @@ fn error_name(code: i16) -> &'static str {
 /// A consumer's read produces one `Delivered` event per record, up to this many.
 const MAX_FACTS_PER_READ: i64 = 1000;
 
-fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
+pub(super) fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
     from..=to.min(from.saturating_add(MAX_FACTS_PER_READ))
 }
 
 /// Whether `event` happened on a broker or controller rather than on a client. The node's kind is looked up in `known`.
-fn is_server(event: &Event, known: &Evidence) -> bool {
+pub(super) fn is_server(event: &Event, known: &Evidence) -> bool {
     known.view.kind(event.node).is_some_and(NodeKind::is_server)
 }
 
@@ -588,6 +588,6 @@ fn is_fetch(frame: &FrameFacts, known: &Evidence) -> bool {
 
 /// Returns the display name of the client on which `event` happened, such as `P1` for a producer. The name is looked up
 /// in `known.view`, the most recently observed state of the cluster.
-fn client(event: &Event, known: &Evidence) -> String {
+pub(super) fn client(event: &Event, known: &Evidence) -> String {
     known.view.known(event.node).map_or_else(|| known.view.name(event.node), |(_, name)| name.into())
 }

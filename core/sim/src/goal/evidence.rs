@@ -3,7 +3,7 @@
 //! The caller feeds it with [`Evidence::observe`] as time advances, and calls [`Evidence::rewind`] when the learner
 //! goes back in time. It never accesses a cluster itself, so it works the same for real and simulated ones.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use lab_common::{
     id::{NodeId, TopicPartition},
@@ -15,7 +15,7 @@ use lab_runtime::{
     view::{ClusterView, ConsumerView},
 };
 
-use super::{Expr, Fact, Scope, Value, expr::Node, facts, groups, stored::StoredRecords};
+use super::{Expr, Fact, ObservedEvent, Scope, Value, expr::Node, facts, groups, stored::StoredRecords};
 
 /// The learner's actions that the cluster's state does not show: stepping the simulation forward event by event,
 /// and answering questions. A lesson's goals can depend on both.
@@ -34,6 +34,8 @@ pub struct Evidence {
     pub(super) view: ClusterView,
     pub(super) marks: SortedMap<String, ClusterView>,
     pub(super) facts: Vec<Fact>,
+    /// They are shared, because every fork of a lesson clones the evidence.
+    events: Vec<Arc<ObservedEvent>>,
     pub(super) stored: StoredRecords,
     pub learner: Learner,
     /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
@@ -91,7 +93,12 @@ impl Evidence {
                 EventKind::TopicCreated { topic, .. } => self.stored.topic_created(topic),
                 _ => {}
             }
-            for (name, fields) in facts::of_event(event, self) {
+
+            let facts = facts::of_event(event, self);
+            if !facts.is_empty() && !matches!(event.kind, EventKind::Sent(_)) {
+                self.events.push(Arc::new(ObservedEvent::new(event, self)));
+            }
+            for (name, fields) in facts {
                 self.facts.push(Fact { event: self.seen, at: event.at, name, fields });
             }
             self.seen += 1;
@@ -117,6 +124,7 @@ impl Evidence {
     /// the number of trace events up to that point.
     pub fn rewind(&mut self, view: &ClusterView, events: u64) {
         self.facts.retain(|fact| fact.event < events);
+        self.events.retain(|event| event.number < events);
         self.seen = self.seen.min(events);
         self.view = view.clone();
         self.stored.rewind(view);
@@ -132,6 +140,11 @@ impl Evidence {
 
     pub fn facts(&self) -> &[Fact] {
         &self.facts
+    }
+
+    /// Returns the events from which the facts were derived, except for frames. It begins at the sequence number `since`.
+    pub fn events_since(&self, since: u64) -> impl DoubleEndedIterator<Item = &ObservedEvent> + Clone {
+        self.events[self.events.partition_point(|event| event.number < since)..].iter().map(Arc::as_ref)
     }
 
     /// Returns how many milliseconds `condition` has been continuously true. Returns `None` if it is currently false,
@@ -153,7 +166,7 @@ impl Evidence {
         found.map_or(Value::None, |p| p.acks.as_str().into())
     }
 
-    fn consumer(&self, id: NodeId) -> Option<&ConsumerView> {
+    pub(super) fn consumer(&self, id: NodeId) -> Option<&ConsumerView> {
         self.view.clusters().flat_map(ClusterView::consumers).find(|consumer| consumer.id == id)
     }
 
@@ -212,13 +225,13 @@ impl Evidence {
         self.facts.iter().rev().find(covers).map_or(Value::None, |fact| fact.field("epoch"))
     }
 
-    /// Returns the key of the record at `offset` in `partition`. Returns `Value::None` if the record has no key or is
+    /// Returns the key of the record at `offset` in `partition`. Returns `None` if the record has no key or is
     /// too old, since the cluster view holds only each replica's latest records.
-    pub(super) fn key_at(&self, partition: &TopicPartition, offset: i64) -> Value {
+    pub(super) fn key_at(&self, partition: &TopicPartition, offset: i64) -> Option<&str> {
         let replicas =
             self.view.clusters().flat_map(|it| &it.nodes).filter_map(|node| node.broker.as_ref()?.replica(partition));
         let record = replicas.flat_map(|r| &r.tail).find(|record| record.offset == offset);
-        record.and_then(|record| record.key.as_deref()).map_or(Value::None, Value::from)
+        record.and_then(|record| record.key.as_deref())
     }
 }
 

@@ -4,7 +4,7 @@ use lab_common::id::TopicPartition;
 use lab_runtime::view::{ConsumerView, GroupState, ProcessState};
 use lab_sim::goal::{consumer_lag, partition_owner};
 
-use super::{Context, has};
+use super::Context;
 use crate::step::picture::{Body, Group, Participant, Queue, Tone};
 
 impl Context<'_> {
@@ -24,8 +24,7 @@ impl Context<'_> {
             }
         };
         let queues: Vec<Queue> = (0..partitions).map(queue).collect();
-        let events = self.plan.events(self.progress);
-        let has_stopped = |name: &str| events.iter().any(|it| it.name == "ConsumerStop" && has(it, "reader", name));
+        let has_stopped = |name: &str| self.plan.events(self.progress).any(|it| it.stops_client(name));
         let shown = members.iter().filter(|it| it.process != ProcessState::Down || has_stopped(&it.name));
         let mut others: Vec<Participant> = shown.map(|it| self.member(&it.name)).collect();
         others.retain(|other| queues.iter().all(|queue| queue.reader.part != other.part));

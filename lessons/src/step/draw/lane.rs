@@ -1,23 +1,26 @@
 //! What a consumer did with each record, and how often its group has processed each.
 
 use lab_common::id::TopicPartition;
-use lab_runtime::view::{ConsumerView, InTransaction};
-use lab_sim::goal::{Fact, Value, committed_offset};
+use lab_runtime::{
+    trace::{EventKind, GroupEvent, PipelineEvent, Recovery, ShareOutcome},
+    view::{ConsumerView, InTransaction},
+};
+use lab_sim::goal::{ObservedEvent, committed_offset};
 
-use super::{Context, has, is_about, leader_log};
+use super::{Context, leader_log};
 use crate::step::picture::{Axis, Body, Count, Lane, Participant, RecordStatus, RecordStatusKind, Tone};
 
 /// The events of one consumer in the runs that a lane shows.
 #[derive(Default)]
 struct Runs<'a> {
-    events: Vec<&'a Fact>,
+    events: Vec<&'a ObservedEvent>,
     /// The event that ended the last of those runs.
-    stop: Option<&'a Fact>,
+    stop: Option<&'a ObservedEvent>,
     /// Whether the lane is for a run that has not begun.
     is_future: bool,
 }
 
-impl<'a> Context<'a> {
+impl Context<'_> {
     pub(super) fn lane(
         &self,
         reader: &str,
@@ -29,7 +32,7 @@ impl<'a> Context<'a> {
         let runs = self.runs(reader, consumer, run, partition);
         let mut statuses: Vec<RecordStatus> =
             (axis.first..axis.end).filter_map(|offset| self.status(&runs, consumer, partition, offset)).collect();
-        let has_crashed = runs.stop.is_some_and(|stop| !stop.field("graceful").is_true());
+        let has_crashed = runs.stop.is_some_and(|stop| stop.kind != EventKind::StopAsked);
         if let Some(status) =
             statuses.iter_mut().find(|status| status.kind == RecordStatusKind::Held).filter(|_| has_crashed)
         {
@@ -67,22 +70,22 @@ impl<'a> Context<'a> {
         consumer: Option<&ConsumerView>,
         run: Option<usize>,
         partition: &TopicPartition,
-    ) -> Runs<'a> {
-        let id = consumer.map(|it| Value::from(it.id));
+    ) -> Runs<'_> {
+        let id = consumer.map(|it| it.id);
         let mut runs = Runs::default();
         let mut number = 1;
         let mut is_stopped = false;
-        for event in self.progress.evidence.facts() {
-            if event.name == "Started" && is_stopped && Some(event.field("node")) == id {
+        for event in self.events() {
+            if event.kind == EventKind::Started && is_stopped && Some(event.node) == id {
                 number += 1;
                 is_stopped = false;
                 runs.stop = runs.stop.filter(|_| run.is_some());
-            } else if has(event, "reader", reader) {
+            } else if event.node_name == reader {
                 let is_shown = run.is_none_or(|run| run == number);
-                if event.name == "ConsumerStop" {
+                if event.stops_client(reader) {
                     is_stopped = true;
                     runs.stop = if is_shown { Some(event) } else { runs.stop };
-                } else if is_shown && is_about(event, partition) {
+                } else if is_shown && event.is_about(partition) {
                     runs.events.push(event);
                 }
             }
@@ -98,32 +101,41 @@ impl<'a> Context<'a> {
         partition: &TopicPartition,
         offset: i64,
     ) -> Option<RecordStatus> {
-        let events: Vec<&Fact> =
-            runs.events.iter().filter(|it| it.field("offset") == Value::Int(offset)).copied().collect();
-        let named = |name: &'static str| events.iter().filter(move |event| event.name == name);
+        let events = Vec::from_iter(runs.events.iter().copied().filter(|it| it.record(offset).is_some()));
         let latest = events.last()?;
+        let observed_key = &latest.record(offset)?.key;
         let record = leader_log(self.view, partition)?.tail.iter().find(|record| record.offset == offset);
         // A read covers a range of offsets, of which some hold no record for the application.
         let is_marker = record.is_some_and(|it| it.transaction.is_marker());
         if is_marker
-            || record.is_none() && latest.field("key").is_none()
+            || record.is_none() && observed_key.is_none()
             || record.is_none() && self.was_removed(partition, offset)
         {
             return None;
         }
+
+        let count = |is_kind: fn(&EventKind) -> bool| events.iter().filter(|it| is_kind(&it.kind)).count();
+        let reads = count(|it| matches!(it, EventKind::RecordsRead { .. }));
+        let processed = count(|it| matches!(it, EventKind::RecordProcessed { .. }));
+        let is_dropped = count(|it| matches!(it, EventKind::Pipeline(PipelineEvent::Dropped { .. }))) > 0;
+        let recoveries = Vec::from_iter(events.iter().filter_map(|it| match &it.kind {
+            EventKind::Pipeline(PipelineEvent::Failed { then, .. }) => Some(then),
+            _ => None,
+        }));
+
         let is_hidden = record.is_some_and(|it| it.transaction == InTransaction::Aborted)
             && consumer.is_some_and(|it| it.reads_committed);
-        // Instant processing has no event of its own.
-        let is_instant = latest.field("processing_ms") == Value::Int(0) && named("Failed").next().is_none();
-        let done = if is_instant { named("Delivered").count() } else { named("Processed").count() };
-        let is_repeated = done > 1 || named("Processed").any(|it| it.field("times").as_int() > Some(1));
+        let is_instant = latest.is_instant_read() && recoveries.is_empty();
+        let done = if is_instant { reads } else { processed };
+        let is_repeated = done > 1 || events.iter().any(|it| self.repeats_processing(it));
         let is_busy =
             runs.stop.is_none() && consumer.and_then(|it| it.working_on.as_ref()) == Some(&(partition.clone(), offset));
-        let (kind, text) = match named("Failed").next_back() {
+
+        let (kind, text) = match recoveries.last() {
             _ if is_hidden => (RecordStatusKind::Passed, "Skipped".into()),
-            _ if named("Dropped").next().is_some() => (RecordStatusKind::Passed, self.word("dropped", "Ignored")),
-            Some(failure) if done == 0 || !has(failure, "then", "retry") && !has(failure, "then", "stop") => {
-                (RecordStatusKind::Failed, failure_text(failure, named("Failed").count()))
+            _ if is_dropped => (RecordStatusKind::Passed, self.word("dropped", "Ignored")),
+            Some(recovery) if done == 0 || !matches!(recovery, Recovery::Retry | Recovery::Stop) => {
+                (RecordStatusKind::Failed, failure_text(recovery, recoveries.len()))
             }
             _ if is_repeated => (RecordStatusKind::Again, self.word("again", "Again")),
             _ if done > 0 => (RecordStatusKind::Done, self.word("done", if is_instant { "Read" } else { "Done" })),
@@ -132,8 +144,15 @@ impl<'a> Context<'a> {
             _ => (RecordStatusKind::Held, self.word("held", "In memory")),
         };
         // A record that has been removed since is known only from its event.
-        let key = record.map_or_else(|| Some(latest.field("key").to_string()), |record| record.key.clone());
+        let key = record.map_or_else(|| observed_key.clone(), |record| record.key.clone());
         Some(RecordStatus { offset, key, kind, text })
+    }
+
+    /// Whether `event` is the processing of a record that the same group has processed before.
+    fn repeats_processing(&self, event: &ObservedEvent) -> bool {
+        let mut earlier = self.events().take_while(|it| it.number < event.number);
+        matches!(event.kind, EventKind::RecordProcessed { .. })
+            && earlier.any(|it| it.kind == event.kind && it.group == event.group)
     }
 
     /// Whether the record at `offset` was already gone at the step's premise.
@@ -143,23 +162,8 @@ impl<'a> Context<'a> {
 
     /// Draws the delivery state of each record in a share group (KIP-932).
     pub(super) fn shares(&self, group: &str, partition: &TopicPartition, axis: Axis) -> (Participant, Body) {
-        let events = self.progress.evidence.facts().iter().filter(|it| ["Acquired", "Settled"].contains(&it.name));
-        let events: Vec<&Fact> = events.filter(|it| has(it, "group", group) && is_about(it, partition)).collect();
-        let status = |offset: i64| {
-            let latest = events.iter().rfind(|it| it.field("offset") == Value::Int(offset))?;
-            let member = latest.field("member");
-            let (kind, text) = match latest.field("delivery").as_int().unwrap_or_default() {
-                _ if latest.field("archived").is_true() => (RecordStatusKind::Failed, "Archived".into()),
-                _ if has(latest, "outcome", "accepted") => (RecordStatusKind::Done, member.to_string()),
-                _ if latest.name == "Settled" && !has(latest, "outcome", "renewed") => {
-                    (RecordStatusKind::Held, "Available".into())
-                }
-                ..=1 => (RecordStatusKind::Busy, member.to_string()),
-                delivery => (RecordStatusKind::Busy, format!("{member}, try {delivery}")),
-            };
-            let key = Some(latest.field("key")).filter(|key| !key.is_none()).map(|key| key.to_string());
-            Some(RecordStatus { offset, key, kind, text })
-        };
+        let events = Vec::from_iter(self.events().filter(|it| it.is_about(partition)));
+        let status = |offset: i64| events.iter().rev().find_map(|event| share_status(event, group, offset));
         let participant =
             Participant { part: format!("group:{group}"), name: format!("Group {group}"), ..Participant::default() };
         (participant, Body::Lane(Lane { statuses: (axis.first..axis.end).filter_map(status).collect(), jump: None }))
@@ -167,10 +171,10 @@ impl<'a> Context<'a> {
 
     pub(super) fn tally(&self, group: &str, partition: &TopicPartition, axis: Axis) -> (Participant, Body) {
         let is_done =
-            |it: &&Fact| it.name == "Processed" || it.name == "Delivered" && it.field("processing_ms") == Value::Int(0);
-        let events = self.progress.evidence.facts().iter().filter(is_done);
-        let events = events.filter(|it| has(it, "group", group) && is_about(it, partition));
-        let offsets: Vec<i64> = events.filter_map(|it| it.field("offset").as_int()).collect();
+            |it: &&ObservedEvent| matches!(it.kind, EventKind::RecordProcessed { .. }) || it.is_instant_read();
+        let events = self.events().filter(is_done);
+        let events = events.filter(|it| it.group.as_deref() == Some(group) && it.is_about(partition));
+        let offsets: Vec<i64> = events.flat_map(|it| &it.records).map(|record| record.offset).collect();
         let committed = committed_offset(self.view, group, partition).unwrap_or_default();
         let is_in_progress = self.view.consumers().any(|it| {
             it.process != super::ProcessState::Down && it.group_id.as_deref() == Some(group) && it.unprocessed > 0
@@ -186,10 +190,35 @@ impl<'a> Context<'a> {
     }
 }
 
-fn failure_text(failure: &Fact, attempts: usize) -> String {
-    match failure.field("then").to_string().as_str() {
-        "dead_letter" | "retry_topic" => "Set aside".into(),
-        "skip" => "Skipped".into(),
+/// Returns the state in which `event` leaves the record at `offset`, if it is about that record in the share group `group`.
+fn share_status(event: &ObservedEvent, group: &str, offset: i64) -> Option<RecordStatus> {
+    let (records, outcome, is_archived) = match &event.kind {
+        EventKind::Group(GroupEvent::Acquired { records, .. }) => (records, None, false),
+        EventKind::Group(GroupEvent::Settled { records, outcome, archived }) => (records, Some(*outcome), *archived),
+        _ => return None,
+    };
+    if records.group != group {
+        return None;
+    }
+
+    let key = event.record(offset)?.key.clone();
+    let member = event.member.clone()?;
+    let (kind, text) = match outcome {
+        Some(ShareOutcome::Accepted) => (RecordStatusKind::Done, member),
+        _ if is_archived => (RecordStatusKind::Failed, "Archived".into()),
+        None | Some(ShareOutcome::Renewed) => match records.delivery_count {
+            ..=1 => (RecordStatusKind::Busy, member),
+            delivery => (RecordStatusKind::Busy, format!("{member}, try {delivery}")),
+        },
+        Some(_) => (RecordStatusKind::Held, "Available".into()),
+    };
+    Some(RecordStatus { offset, key, kind, text })
+}
+
+fn failure_text(recovery: &Recovery, attempts: usize) -> String {
+    match recovery {
+        Recovery::DeadLetter(_) | Recovery::RetryTopic(_) => "Set aside".into(),
+        Recovery::Skip => "Skipped".into(),
         _ if attempts > 1 => format!("Failed {attempts}×"),
         _ => "Failed".into(),
     }

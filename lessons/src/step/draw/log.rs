@@ -1,10 +1,13 @@
 //! A partition's log or one replica of it: the records, the offsets that matter, and a field under each record.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_runtime::view::{BrokerState, ClusterView, ProcessState, ReplicaView};
-use lab_sim::goal::{Fact, Value, committed_offset};
+use lab_runtime::{
+    trace::EventKind,
+    view::{BrokerState, ClusterView, ProcessState, ReplicaView},
+};
+use lab_sim::goal::committed_offset;
 
-use super::{Context, is_about, leader_log};
+use super::{Context, leader_log};
 use crate::step::{
     marks,
     picture::{Axis, Body, Log, Note, Participant, Pin, Stamp, Tile, TileKind, Tone},
@@ -91,12 +94,13 @@ impl Context<'_> {
 
     /// Whether `broker` has lost power, and has not loaded its logs since, in a step that shows the page cache.
     fn has_lost_cache(&self, broker: NodeId) -> bool {
-        let is_stop = |fact: &&Fact| fact.name == "BrokerStop" && fact.field("node") == Value::from(broker);
         let is_down = self.view.node(broker).is_some_and(|node| node.process == ProcessState::Down);
-        let mut facts = self.progress.evidence.facts().iter();
         self.spec.stamp.as_deref() == Some("disk")
             && (is_down || self.is_starting(broker))
-            && facts.rfind(is_stop).is_some_and(|stop| self.plan.participants.power_losses.contains(&(broker, stop.at)))
+            && self
+                .events()
+                .rfind(|it| it.stops_server(broker))
+                .is_some_and(|stop| self.plan.participants.power_losses.contains(&(broker, stop.at)))
     }
 
     /// Returns a record that `broker` appended in this step before a clean shutdown, while it starts and has no log in
@@ -108,14 +112,15 @@ impl Context<'_> {
 
         let leader = leader_log(self.view, partition)?;
         let record = leader.tail.iter().find(|it| it.offset == offset)?;
-        let events = self.plan.events(self.progress);
-        let stop = events.iter().rfind(|it| it.name == "BrokerStop" && it.field("node") == Value::from(broker.0))?;
-        let has_appended = events.iter().filter(|it| it.name == "Appended" && is_about(it, partition)).any(|it| {
-            it.field("broker") == Value::from(broker.0)
-                && it.field("epoch") == Value::from(record.epoch)
-                && (it.field("offset").as_int()..=it.field("last").as_int()).contains(&Some(offset))
+        let stop = self.plan.events(self.progress).rfind(|it| it.stops_server(broker))?;
+        let mut own = self.plan.events(self.progress).filter(|it| it.node == broker && it.is_about(partition));
+        let has_appended = own.any(|it| match it.kind {
+            EventKind::Appended { base_offset, last_offset, leader_epoch, .. } => {
+                leader_epoch == record.epoch && (base_offset..=last_offset).contains(&offset)
+            }
+            _ => false,
         });
-        marks::tile(leader, None, offset).filter(|_| has_appended && stop.field("graceful").is_true())
+        marks::tile(leader, None, offset).filter(|_| has_appended && stop.kind == EventKind::StopAsked)
     }
 
     fn is_starting(&self, broker: NodeId) -> bool {
@@ -191,9 +196,12 @@ impl Context<'_> {
         let Some(kind) = self.spec.stamp.as_deref() else { return Vec::new() };
         let mut stamps: Vec<Stamp> = match kind {
             "batch" => {
-                let appends = self.progress.evidence.facts().iter().filter(|it| it.name == "Appended");
-                let appends = appends.filter(|it| it.field("leader").is_true() && is_about(it, &log.name));
-                let ends = appends.filter_map(|it| Some((it.field("offset").as_int()?, it.field("last").as_int()?)));
+                let ends = self.events().filter(|it| it.is_about(&log.name)).filter_map(|it| match it.kind {
+                    EventKind::Appended { base_offset, last_offset, as_leader: true, .. } => {
+                        Some((base_offset, last_offset))
+                    }
+                    _ => None,
+                });
                 let text = |count: i64| if count == 1 { "Batch".to_owned() } else { format!("Batch of {count}") };
                 ends.map(|(first, last)| Stamp { first, last, text: text(last - first + 1) }).collect()
             }

@@ -5,10 +5,10 @@ use lab_picture::{
     activity::Channel,
     nodes::{Nodes, ProducerKnowledge, Selection},
 };
-use lab_runtime::view::Headline;
+use lab_runtime::{trace::EventKind, view::Headline};
 use lab_sim::sim::Scenario;
 
-use super::{Context, has, is_about};
+use super::Context;
 use crate::step::{
     marks,
     picture::{Body, Participant, Shelf, Tone},
@@ -53,18 +53,12 @@ impl Context<'_> {
     fn discovery(&self, selection: &Selection, producer: &str) -> ProducerKnowledge {
         let mut leaders = Vec::from_iter(selection.partitions.iter().map(|partition| (partition.clone(), None)));
         let mut contacted = Vec::new();
-        for fact in self.progress.evidence.facts() {
-            let is_learned = fact.name == "LeaderLearned" && has(fact, "client", producer);
-            let is_sent = fact.name == "BatchSent" && has(fact, "producer", producer);
-            if !is_learned && !is_sent {
-                continue;
-            }
-
-            let Some((_, leader)) = leaders.iter_mut().find(|(it, _)| is_about(fact, it)) else { continue };
-            if is_learned {
-                *leader = fact.field("leader").as_int().filter(|id| *id >= 0).map(|id| NodeId(id as i32));
-            } else if let Some(broker) = leader.filter(|broker| !contacted.contains(broker)) {
-                contacted.push(broker);
+        for event in self.events().filter(|it| it.node_name == producer) {
+            let Some((_, known)) = leaders.iter_mut().find(|(it, _)| event.is_about(it)) else { continue };
+            match event.kind {
+                EventKind::LeaderLearned { leader, .. } => *known = (leader >= 0).then_some(NodeId(leader)),
+                EventKind::BatchSent { .. } => contacted.extend(known.filter(|broker| !contacted.contains(broker))),
+                _ => {}
             }
         }
         ProducerKnowledge { servers: self.bootstrap_servers(), leaders, contacted, records: Vec::new() }

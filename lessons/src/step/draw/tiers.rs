@@ -5,10 +5,12 @@ mod trays;
 
 use lab_common::{hash::murmur2, id::TopicPartition};
 use lab_picture::tiers::{COORDINATOR, Lane, Log, REGISTRY, Registry, Tiers, Transaction};
-use lab_runtime::view::{ExternalKind, InTransaction, RecordView};
-use lab_sim::goal::Fact;
+use lab_runtime::{
+    trace::EventKind,
+    view::{ExternalKind, InTransaction, RecordView},
+};
 
-use super::{Context, has, is_about, leader_log};
+use super::{Context, leader_log};
 use crate::{
     course::glossary,
     step::{
@@ -46,11 +48,6 @@ impl Context<'_> {
         Body::Tiers(tiers.into())
     }
 
-    /// Returns the events so far that have this `name`.
-    fn facts_named(&self, name: &'static str) -> impl DoubleEndedIterator<Item = &Fact> {
-        self.progress.evidence.facts().iter().filter(move |fact| fact.name == name)
-    }
-
     fn titled(&self, id: &str, name: &str) -> Participant {
         let mut participant = Participant { part: id.into(), name: name.into(), ..Participant::default() };
         self.rename(&mut participant, id);
@@ -76,8 +73,11 @@ impl Context<'_> {
         self.describe(&mut participant, &name, log.map_or(0, |log| log.log_end_offset as usize));
 
         // The leader's response leaves at the instant of the append, and the wire must wait for it.
-        let appends = self.facts_named("Appended").filter(|it| is_about(it, partition) && it.field("leader").is_true());
-        let newest = appends.filter(|it| it.at == self.view.at).find_map(|it| it.field("offset").as_int());
+        let mut latest = self.events().filter(|it| it.at == self.view.at && it.is_about(partition));
+        let newest = latest.find_map(|it| match it.kind {
+            EventKind::Appended { base_offset, as_leader: true, .. } => Some(base_offset),
+            _ => None,
+        });
         let next = newest.or(log.map(|log| log.log_end_offset)).unwrap_or_default();
         Log { name, participant, first, slots, tiles, next }
     }
@@ -96,8 +96,10 @@ impl Context<'_> {
 
         // A key has no result before its first record, because that would answer the question where it goes.
         let choice = |key: &String| {
-            let record = self.facts_named("Produced").rfind(|fact| has(fact, "key", key))?;
-            let partition = outline.logs.iter().position(|(partition, _)| is_about(record, partition))?;
+            let record = self
+                .events()
+                .rfind(|it| matches!(&it.kind, EventKind::RecordBuffered { key: Some(own), .. } if own == key))?;
+            let partition = outline.logs.iter().position(|(partition, _)| record.is_about(partition))?;
             let hash = murmur2(key.as_bytes()) & i32::MAX;
             Some(((hash as usize % outline.logs.len() == partition).then_some(hash), partition))
         };

@@ -101,7 +101,7 @@ fn a_learner_can_act_between_any_two_events() {
         };
 
         let watched = run(None);
-        let events = watched.plan.events(&watched.ending.progress).iter();
+        let events = watched.plan.facts(&watched.ending.progress).iter();
         let events = events.filter(|it| ["BatchSent", "Appended", "ProduceResponse"].contains(&it.name));
         let mut verdicts = Vec::new();
         for ms in events.map(|it| it.at.ms_since(watched.starts_at()) as i64 + 1).filter(|ms| *ms < 4500) {

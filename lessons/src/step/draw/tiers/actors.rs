@@ -57,9 +57,7 @@ impl Context<'_> {
         let is_application = self.view.applications().any(|it| it.consumer.name == name);
         let mut participant = self.participant(&if is_application { format!("consumer:{name}") } else { part.clone() });
         participant.part = part;
-        if participant.tone == Tone::Absent
-            && self.facts_named("ConsumerStop").all(|it| it.field("reader").to_string() != name)
-        {
+        if participant.tone == Tone::Absent && !self.events().any(|it| it.stops_client(name)) {
             participant.state = "Not started".into();
         }
         let brief = self.describe(&mut participant, name, count);

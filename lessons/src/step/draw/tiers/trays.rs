@@ -1,13 +1,16 @@
 //! The records that the actors of a system in tiers hold: those that the writer sends, and those that a reader received.
 
-use lab_runtime::view::Wiring;
-use lab_sim::goal::Fact;
+use lab_runtime::{
+    trace::{EventKind, PipelineEvent},
+    view::Wiring,
+};
+use lab_sim::goal::ObservedEvent;
 
 use crate::{
     step,
     step::{
         RowKind,
-        draw::{Context, has, is_about, leader_log},
+        draw::{Context, leader_log},
         marks,
         picture::{Tile, TileKind},
         tiers::TiersOutline,
@@ -29,7 +32,7 @@ impl Context<'_> {
         // Behind a serializer, the value is no longer the one that was written in the lesson.
         let is_new = self.spec.lines.iter().any(|line| self.record_of(outline, line).is_some());
         let since = if is_new { self.plan.opening.since } else { 0 };
-        let produced = Vec::from_iter(self.facts_named("Produced").filter(|it| it.event >= since).map(tile_of));
+        let produced = Vec::from_iter(self.progress.evidence.events_since(since).filter_map(produced_tile));
         let is_sent = |tile: &&Tile| {
             produced.iter().any(|it| it.key == tile.key && (outline.has_registry || it.value == tile.value))
         };
@@ -41,9 +44,8 @@ impl Context<'_> {
     /// `prepare` and `do`. They are known before a prediction, and on a live cluster.
     pub(super) fn sends(&self, outline: &TiersOutline) -> Vec<Vec<Tile>> {
         if self.spec.is_on_request {
-            let produced = self.facts_named("Produced").filter(|it| it.event >= self.plan.opening.since);
-            let own = produced.filter(|it| has(it, "producer", &outline.writer));
-            return vec![own.map(tile_of).collect()];
+            let own = self.plan.events(self.progress).filter(|it| it.node_name == outline.writer);
+            return vec![own.filter_map(produced_tile).collect()];
         }
 
         // A free step has a cluster of its own.
@@ -75,22 +77,31 @@ impl Context<'_> {
 
         let since = if outline.logs.len() == 1 { 0 } else { self.plan.opening.since };
         let mut received = Vec::new();
-        for fact in self.facts_named("Delivered").filter(|it| it.event >= since && has(it, "reader", reader)) {
-            let partition = outline.logs.iter().map(|(partition, _)| partition).find(|it| is_about(fact, it));
-            let place = partition.zip(fact.field("offset").as_int());
-            received.extend(place.filter(|place| !received.contains(place)));
+        for event in self.progress.evidence.events_since(since).filter(|it| it.node_name == reader) {
+            let EventKind::RecordsRead { partition, .. } = &event.kind else { continue };
+            if outline.logs.iter().any(|(drawn, _)| drawn == partition) {
+                for place in event.records.iter().map(|record| (partition, record.offset)) {
+                    if !received.contains(&place) {
+                        received.push(place);
+                    }
+                }
+            }
         }
 
         let tile = |(partition, offset)| {
             let tile = marks::tile(leader_log(self.view, partition)?, None, offset)?;
-            let has_event = |name| {
-                let mut own = self.facts_named(name).filter(|it| has(it, "reader", reader) && is_about(it, partition));
-                own.any(|it| it.field("offset").as_int() == Some(offset))
-            };
+            let own = self.events().filter(|it| it.node_name == reader && it.is_about(partition));
+            let mut kinds = own.filter(|it| it.record(offset).is_some()).map(|it| &it.kind);
             // Where schemas are the subject, a record counts only once it has been decoded.
             let kind = match () {
-                () if !outline.has_registry || has_event("Processed") => tile.kind,
-                () if has_event("Failed") => TileKind::Wrong,
+                () if !outline.has_registry
+                    || kinds.clone().any(|it| matches!(it, EventKind::RecordProcessed { .. })) =>
+                {
+                    tile.kind
+                }
+                () if kinds.any(|it| matches!(it, EventKind::Pipeline(PipelineEvent::Failed { .. }))) => {
+                    TileKind::Wrong
+                }
                 () => TileKind::Open,
             };
             Some(Tile { kind, ..tile })
@@ -109,7 +120,8 @@ fn record(key: Option<String>, value: &str) -> Tile {
     Tile { offset: -1, key, value: marks::shortened(value), kind: TileKind::Record }
 }
 
-fn tile_of(produced: &Fact) -> Tile {
-    let key = Some(produced.field("key")).filter(|key| !key.is_none());
-    record(key.map(|key| key.to_string()), &produced.field("value").to_string())
+/// Returns the record that a producer has buffered in `event`.
+fn produced_tile(event: &ObservedEvent) -> Option<Tile> {
+    let EventKind::RecordBuffered { key, value, .. } = &event.kind else { return None };
+    Some(record(key.clone(), value.as_deref().unwrap_or("none")))
 }
