@@ -11,7 +11,6 @@ mod tests;
 use lab_runtime::{metrics::LagStatus, view::Tasks};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::diagnosis::{counted, number};
 pub use self::{
     evidence::Evidence,
     history::History,

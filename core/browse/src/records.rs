@@ -1,5 +1,6 @@
 //! The calls that read and export records.
 
+use lab_common::text::counted;
 use serde::{Deserialize, Serialize};
 
 use crate::{Command, Connection, api::call, command::quote, dead_letter::DeadLetter, formats::Formats};
@@ -31,7 +32,7 @@ pub fn parse_cursor(text: &str) -> Option<Cursor> {
 
 /// Returns a sentence about the `offsets` that a reader of committed records has left out, unless there are none.
 pub fn held_back_note(offsets: u64) -> Option<String> {
-    let count = crate::groups::counted(offsets as i64, "offset");
+    let count = counted(offsets as i64, "offset");
     (offsets > 0)
         .then(|| format!("A transaction is still open, so the {count} from its first record on cannot be read yet."))
 }

@@ -4,6 +4,7 @@ mod preview;
 
 use std::{fmt, ops::RangeInclusive};
 
+use lab_common::text::{counted, number};
 use serde::{Deserialize, Serialize};
 
 pub use self::preview::{Choice, Difference, MAX_OBSTACLES, Obstacle, Preview, PreviewResend, Readers, Route, Routes};
@@ -251,9 +252,9 @@ impl Run {
 
     /// Returns sentences that say how many records were sent.
     pub fn summary(&self) -> String {
-        let count = |records: u64| crate::groups::counted(records as i64, "record");
+        let count = |records: u64| counted(records as i64, "record");
         let sent = self.sent.records();
-        let part = format!("{} of {}", crate::groups::number(sent as i64), count(self.planned));
+        let part = format!("{} of {}", number(sent as i64), count(self.planned));
         let summary = match self.state {
             RunState::Running if self.is_waiting => "Waiting for another run that reads this topic.".into(),
             RunState::Running => format!("Sent {part} so far."),

@@ -400,13 +400,3 @@ impl fmt::Display for Picture {
         Ok(())
     }
 }
-
-/// Formats a duration, such as `250 ms`, `1.5 s` or `30 s`.
-pub fn duration(ms: u64) -> String {
-    duration_text(ms.try_into().unwrap_or(i64::MAX)).replace(".0 s", " s")
-}
-
-/// Formats a measured duration, such as `250 ms` or `1.5 s`.
-pub fn duration_text(ms: i64) -> String {
-    if ms < 1000 { format!("{ms} ms") } else { format!("{:.1} s", ms as f64 / 1000.0) }
-}

@@ -1,6 +1,6 @@
 //! The comparison on a lesson's last card: the same cluster run in two ways, and the figures measured in each run.
 
-pub(crate) use lab_picture::rows::duration_text;
+use lab_common::text::measured_duration;
 use lab_runtime::trace::Event;
 use lab_sim::{
     goal::{Evidence, Expr},
@@ -79,7 +79,7 @@ impl Figure {
     }
 
     fn number_text(&self, number: i64) -> String {
-        if self.is_duration { duration_text(number) } else { number.to_string() }
+        if self.is_duration { measured_duration(number) } else { number.to_string() }
     }
 }
 

@@ -9,7 +9,10 @@ mod system;
 mod tiers;
 mod traffic;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    text::capitalize,
+};
 use lab_runtime::{
     trace::EventKind,
     view::{ClusterView, ProcessState, ReplicaView},
@@ -130,7 +133,7 @@ impl Context<'_> {
         };
         let is_application = self.view.applications().any(|it| it.consumer.name == name);
         let kind = if is_application { "application" } else { kind };
-        let name = self.lesson.labels.get(name).cloned().unwrap_or_else(|| capitalized(&format!("{kind} {name}")));
+        let name = self.lesson.labels.get(name).cloned().unwrap_or_else(|| capitalize(format!("{kind} {name}").trim()));
         Participant { part: part.into(), name, state: state.into(), tone }
     }
 
@@ -163,9 +166,4 @@ pub(super) fn leader_log<'a>(view: &'a ClusterView, partition: &TopicPartition) 
     let headline = view.headline().into_iter().find(|it| it.partition.name == *partition);
     let leader = headline.and_then(|it| view.replica(NodeId(it.partition.leader), partition));
     leader.or_else(|| view.furthest_replica(partition))
-}
-
-pub(super) fn capitalized(text: &str) -> String {
-    let mut letters = text.trim().chars();
-    letters.next().map(|first| first.to_uppercase().chain(letters).collect()).unwrap_or_default()
 }

@@ -1,6 +1,6 @@
 //! The wires between a step's rows, and the actors at their ends that no row draws.
 
-use lab_common::{id::NodeKind, order::Order};
+use lab_common::{id::NodeKind, order::Order, text::capitalize};
 use lab_picture::{
     activity::{Channel, Content},
     frame::Flight,
@@ -12,12 +12,11 @@ use lab_runtime::{
 };
 
 use super::{
-    Captions, Plan,
-    draw::capitalized,
-    marks,
+    Captions, Plan, marks,
     participants::{Exchange, Role},
     picture::{Body, Participant, Picture, Row, Tone},
-    places::{self, CONTROLLER},
+    places,
+    places::CONTROLLER,
     wiring,
 };
 use crate::{format::model::Lesson, run::progress::Progress};
@@ -241,7 +240,7 @@ impl Plan {
             Place::Above(name) => {
                 return Participant {
                     part: "coordinator".into(),
-                    name: capitalized(&name.replace('-', " ")),
+                    name: capitalize(name.replace('-', " ").trim()),
                     ..Participant::default()
                 };
             }
@@ -264,7 +263,7 @@ impl Plan {
             _ => marks::process_state(process.unwrap_or(ProcessState::Down)).unwrap_or_default(),
         };
         Participant {
-            name: label.unwrap_or_else(|| capitalized(&part.replace(':', " "))),
+            name: label.unwrap_or_else(|| capitalize(part.replace(':', " ").trim())),
             part,
             state: state.into(),
             tone,

@@ -2,10 +2,10 @@
 
 use std::hash::Hasher;
 
-use lab_common::order::Order;
+use lab_common::{order::Order, text::short_duration};
 use lab_sim::goal::{Fact, Value};
 
-use super::{Knob, StepSpec, picture::duration};
+use super::{Knob, StepSpec};
 use crate::format::{
     fill::{Variables, placeholders},
     model::Lesson,
@@ -95,7 +95,7 @@ impl<'a> Captions<'a> {
         }
         match (self.named(label, name, &none).and_then(|fields| fields.get(1).copied()), value) {
             (_, Value::None) => "–".into(),
-            (Some("duration"), Value::Int(ms)) => duration(u64::try_from(*ms).unwrap_or_default()),
+            (Some("duration"), Value::Int(ms)) => short_duration(u64::try_from(*ms).unwrap_or_default()),
             (Some(unit), _) => format!("{value} {unit}"),
             (None, _) => value.to_string(),
         }

@@ -220,9 +220,9 @@ fn to_json(group_id: &str, coordinator: i32, group: &GroupDescription, partition
 }
 
 fn print_heading(group_id: &str, coordinator: i32, group: &GroupDescription) {
-    let (state, count) = (&group.state, group.members.len());
-    let plural = if count == 1 { "" } else { "s" };
-    let mut line = format!("group {group_id}: {state}, {count} member{plural}, coordinator broker {coordinator}");
+    let state = &group.state;
+    let members = lab_common::text::count(group.members.len(), "member");
+    let mut line = format!("group {group_id}: {state}, {members}, coordinator broker {coordinator}");
     if !group.assignor.is_empty() {
         line += &format!(", assignor {}", group.assignor);
     }

@@ -1,5 +1,6 @@
 //! The speeds of playback, and the formats of times.
 
+use lab_common::text::thousandths;
 use lab_runtime::machine::Time;
 
 /// Playback pauses once the cluster has been idle for this much simulated time. Idle means no pending work, and only
@@ -10,10 +11,5 @@ pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
 
 /// Formats a time in seconds with three decimals, such as `12.431 s`.
 pub fn seconds(at: Time) -> String {
-    format!("{}.{:03} s", at.as_ms() / 1000, at.as_ms() % 1000)
-}
-
-/// Formats milliseconds as seconds with one decimal, such as `3.2 s`.
-pub(crate) fn tenths(ms: u64) -> String {
-    format!("{}.{} s", ms / 1000, ms % 1000 / 100)
+    thousandths(at.as_ms())
 }

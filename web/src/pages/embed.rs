@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::text::tenths;
 use lab_lessons::{Lesson, Part, StepKind, Variables, step, step::Captions};
 use lab_runtime::machine::Time;
 use web_sys::HtmlInputElement;
@@ -180,7 +181,7 @@ fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html 
         if has_scheduler { lab.scrub_in_clip(to) } else { lab.scrub_step(to) }
     });
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
-    let clock = format!("{:.1} s", *clock_ms as f64 / 1000.0);
+    let clock = tenths(*clock_ms);
     let is_still = start == end;
     html! {
         <section class="ls-playback" aria-label="Timeline">

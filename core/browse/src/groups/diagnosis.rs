@@ -3,6 +3,8 @@
 //! Kafka shows a consumer's offset commits, but not its errors. A finding therefore states what was observed, and names
 //! causes only as possibilities.
 
+use lab_common::text::{counted, number};
+
 use super::{
     Evidence, Finding, History, Kind, Level, Log, Partition, Status,
     history::{RARE_COMMITS_MS, Track, WINDOW_MS},
@@ -370,18 +372,6 @@ fn watching(history: &History, lag: Option<String>) -> Finding {
         window_ms => format!("A diagnosis needs at least {} of samples.", duration(window_ms)),
     };
     Finding { advice, ..note(format!("Watching {}", history.group.summary.name), observation, "lag") }
-}
-
-/// Formats a number with thousands separators.
-pub(crate) fn number(value: i64) -> String {
-    match value {
-        -999..=999 => value.to_string(),
-        _ => format!("{},{:03}", number(value / 1000), (value % 1000).abs()),
-    }
-}
-
-pub(crate) fn counted(count: i64, noun: &str) -> String {
-    format!("{} {noun}{}", number(count), if count == 1 { "" } else { "s" })
 }
 
 fn duration(ms: i64) -> String {

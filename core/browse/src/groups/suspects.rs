@@ -12,11 +12,9 @@
 //! joins and crashes between two samples is not seen. A lag that consists only of transaction markers and aborted
 //! records is not a stall, and the diagnosis says why it remains.
 
-use super::{
-    Evidence, Finding, Others,
-    diagnosis::{counted, number},
-    evidence::Suspect,
-};
+use lab_common::text::{counted, number};
+
+use super::{Evidence, Finding, Others, evidence::Suspect};
 
 const UNKNOWN: &str = "Kafka shows only offset commits, not the record on which a consumer is working.";
 

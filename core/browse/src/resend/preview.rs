@@ -1,11 +1,11 @@
 //! The call that shows what sending some records again would do.
 
+use lab_common::text::counted;
 use serde::{Deserialize, Serialize};
 
 use super::Resend;
 use crate::{
     api::call,
-    groups::counted,
     records::{Cursor, held_back_note},
 };
 

@@ -2,13 +2,12 @@
 
 use std::fmt::Write;
 
-use lab_common::printable::printable;
+use lab_common::{printable::printable, text::capitalize};
 
 use super::{
     Run, Spec, admin,
     cluster::{Cluster, Stop, failed, misused},
     flags::Flags,
-    groups::capitalize,
     streams::{MAX_WIDTH, Out},
 };
 

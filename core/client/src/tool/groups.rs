@@ -7,7 +7,7 @@ pub(super) mod reset;
 
 use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable, sorted::SortedSet};
+use lab_common::{id::TopicPartition, printable::printable, sorted::SortedSet, text::capitalize};
 use lab_protocol::wire::{
     error::ErrorCode,
     list_groups::ListedGroup,
@@ -146,12 +146,6 @@ pub(super) fn selected_groups(
         return misused(format!("Option [{action}] takes one of these options: [all-groups], [group]"));
     }
     Ok(flags.values("group").map(str::to_owned).collect())
-}
-
-/// Returns `word` with its first letter in upper case, so that the group type `classic` prints as `Classic`.
-pub(super) fn capitalize(word: &str) -> String {
-    let mut letters = word.chars();
-    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
 fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {

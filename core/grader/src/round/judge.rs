@@ -1,10 +1,11 @@
 //! The verdict of a round. The history checker finds the anomalies, and the challenge says which of them are allowed.
 
+use lab_common::text::tenths;
 use lab_history::{Anomaly, Checker, Kind, Numbering, Operation, PartitionId, Position, RecordId, Sink};
 
 use super::{
     scripts::STALL_MS,
-    state::{Arrival, Role, State, excerpt, seconds},
+    state::{Arrival, Role, State, excerpt},
     violation::ViolationKind,
 };
 use crate::{
@@ -288,7 +289,7 @@ impl State {
                 ),
             },
             ViolationKind::Stalled => {
-                format!("The program made no progress for {}, and {names} {was} still waiting.", seconds(STALL_MS))
+                format!("The program made no progress for {}, and {names} {was} still waiting.", tenths(STALL_MS))
             }
             ViolationKind::WrongKey => {
                 let seen =

@@ -2,7 +2,9 @@
 
 use std::collections::VecDeque;
 
-use super::state::{count, seconds};
+use lab_common::text::tenths;
+
+use super::state::count;
 
 /// The number of lines that are kept, and the length at which a line is cut.
 const MAX_LINES: usize = 50_000;
@@ -87,7 +89,7 @@ impl Printed {
             return String::new();
         }
         let lines = self.lines.range(before.saturating_sub(LINES_BEFORE)..).take(REPORTED_LINES);
-        let show = |line: &Line| format!("{:>7}  {}", seconds(line.at_ms), String::from_utf8_lossy(&line.bytes));
+        let show = |line: &Line| format!("{:>7}  {}", tenths(line.at_ms), String::from_utf8_lossy(&line.bytes));
         lines.map(show).collect::<Vec<_>>().join("\n")
     }
 }

@@ -1,13 +1,13 @@
 //! The program's orchestrator: starts, signals and restarts its instances, and notices a program that does not work.
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
+use lab_common::{sorted::SortedMap, text::tenths};
 
 use super::{
     call::Member,
     observe::Position,
     printed::Printed,
-    state::{Partition, State, seconds},
+    state::{Partition, State},
     tasks::Lab,
     violation::ViolationKind,
 };
@@ -192,7 +192,7 @@ impl Lab {
             (has_connected || exit.is_some()).then_some(true).or_else(|| state.is_past(limit).then_some(false))
         });
         if !is_alive.await {
-            let waited = seconds(self.now() - began);
+            let waited = tenths(self.now() - began);
             let summary = format!("The program did not connect to KAFKA_BOOTSTRAP_SERVERS within {waited}.");
             return self.state().break_round(ViolationKind::NoConnection, summary, run);
         }

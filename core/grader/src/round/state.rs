@@ -312,10 +312,6 @@ impl Place {
     }
 }
 
-pub(super) fn seconds(ms: u64) -> String {
-    format!("{}.{} s", ms / 1000, ms % 1000 / 100)
-}
-
 /// Returns the start of a program's bytes as text.
 pub(super) fn excerpt(bytes: &[u8]) -> String {
     const MAX_BYTES: usize = 48;

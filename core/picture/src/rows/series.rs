@@ -1,6 +1,6 @@
 //! Values over time, and the colour that a state has in every picture.
 
-use super::duration;
+use lab_common::text::short_duration;
 
 /// The states whose meaning decides their colour, in lower case.
 const MEANINGS: [(StateColour, &str); 7] = [
@@ -95,6 +95,6 @@ impl Period {
     }
 
     fn describe(&self) -> String {
-        format!("{} for {}", self.text, duration(self.to_ms - self.from_ms))
+        format!("{} for {}", self.text, short_duration(self.to_ms - self.from_ms))
     }
 }

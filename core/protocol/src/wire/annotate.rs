@@ -266,8 +266,7 @@ impl<'a> Walk<'a> {
     fn array(&mut self, name: &str, element: &'static Kind, format: Format) -> Result<(), Stop> {
         let from = self.reader.position();
         let count = self.reader.length(format)?;
-        let text = count
-            .map_or_else(|| "null".to_owned(), |count| format!("{count} element{}", if count == 1 { "" } else { "s" }));
+        let text = count.map_or_else(|| "null".to_owned(), |count| lab_common::text::count(count, "element"));
         self.note(from, Kind::Array(element).name(format.flexible), text)?;
         let (count, left) = (count.unwrap_or(0), self.reader.remaining());
         if count > left {

@@ -3,8 +3,11 @@
 //! The caption under the cluster diagram, the "Why?" explanations, screen reader announcements and trace files all use
 //! the same text, so they stay consistent.
 
-use lab_common::id::{NodeId, NodeKind, TopicPartition};
 pub(super) use lab_common::text::count;
+use lab_common::{
+    id::{NodeId, NodeKind, TopicPartition},
+    text::{capitalize, plural},
+};
 use lab_protocol::wire::error::ErrorCode;
 
 use crate::trace::{Event, EventKind, Names, QuorumRole};
@@ -13,7 +16,7 @@ impl Event {
     /// Describes the event in one sentence that starts with the actor and has no full stop: "Broker 2 opened epoch 4 of
     /// orders-0 at offset 42".
     pub fn text(&self, names: &dyn Names) -> String {
-        capitalize(self.kind.text(self.node, names))
+        capitalize(&self.kind.text(self.node, names))
     }
 }
 
@@ -418,15 +421,6 @@ fn abbreviate(records: &[String]) -> String {
         [one, two] => format!("{one}, {two}"),
         [one, two, rest @ ..] => format!("{one}, {two} and {} more", rest.len()),
     }
-}
-
-fn plural(count: i32, noun: &str) -> String {
-    if count == 1 { noun.into() } else { format!("{noun}s") }
-}
-
-fn capitalize(text: String) -> String {
-    let mut chars = text.chars();
-    chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
 #[cfg(test)]

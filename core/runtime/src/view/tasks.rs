@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use lab_common::text::plural;
 use serde::{Deserialize, Serialize};
 
 /// A task: one partition number of a subtopology's input topics. Kafka Streams writes it as `0_1`.
@@ -52,7 +53,7 @@ impl fmt::Display for Tasks {
         let mut separator = "";
         for (role, tasks) in [("active", &self.active), ("standby", &self.standby), ("warm-up", &self.warmup)] {
             let Some((first, others)) = tasks.split_first() else { continue };
-            write!(f, "{separator}{role} task{} {first}", if others.is_empty() { "" } else { "s" })?;
+            write!(f, "{separator}{role} {} {first}", plural(others.len() + 1, "task"))?;
             others.iter().try_for_each(|task| write!(f, ", {task}"))?;
             separator = " and ";
         }

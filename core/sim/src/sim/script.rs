@@ -41,8 +41,10 @@ mod show;
 use std::fmt::Write as _;
 
 use lab_client::tool::is_tool;
-use lab_common::id::{NodeId, TopicPartition};
-use lab_common::text::duration_ms;
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    text::{duration_ms, thousandths},
+};
 use lab_runtime::{machine::Time, view::Action};
 
 use self::{
@@ -183,7 +185,7 @@ fn advance(
         Some(evidence) => world.run_observed(ms, evidence),
         None => world.run_for(ms),
     }
-    writeln!(out, "at {}", seconds(world.now())).expect("text grows");
+    writeln!(out, "at {}", thousandths(world.now().as_ms())).expect("text grows");
     Ok(())
 }
 
@@ -293,10 +295,6 @@ fn resolve(world: &World, word: &mut String) -> Result<(), String> {
         *word = found.ok_or("there is no such partition")?.partition.leader.to_string();
     }
     Ok(())
-}
-
-fn seconds(at: Time) -> String {
-    format!("{}.{:03} s", at.as_ms() / 1000, at.as_ms() % 1000)
 }
 
 fn parse_partition(text: &str) -> Result<TopicPartition, String> {

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use lab_common::text::measured_duration;
 use lab_runtime::machine::Time;
 use lab_sim::{
     goal::{Evidence, Value},
@@ -11,7 +12,7 @@ use lab_sim::{
 use super::{Exercise, Phase, Requirement, SCENARIO, Unit, expression, wait_ms};
 use crate::{
     format::fill::Variables,
-    run::{fork, fork::Reveal, what_if::duration_text},
+    run::{fork, fork::Reveal},
 };
 
 /// The maximum simulated time that one call of [`Trial::advance`] spends in a `wait` command. Longer waits are spread
@@ -149,7 +150,7 @@ impl Trial {
     fn verdict(&self, requirement: &Requirement) -> Result<Verdict, String> {
         let value = self.evaluate(&requirement.value, &self.variables)?;
         let measured = match (value.as_int(), requirement.unit) {
-            (Some(ms), Some(Unit::Milliseconds)) => Some(duration_text(ms)),
+            (Some(ms), Some(Unit::Milliseconds)) => Some(measured_duration(ms)),
             _ => (!value.is_none()).then(|| value.to_string()),
         };
         let mut variables = self.variables.clone();

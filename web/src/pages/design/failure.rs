@@ -1,11 +1,12 @@
 //! The first requirement that a design failed, which the Sandbox names above the design's run.
 
+use lab_common::text::tenths;
 use lab_lessons::design::{Exercise, Report};
 use lab_runtime::machine::Time;
 use yew::prelude::*;
 
 use crate::{
-    base::{pace, storage::Storage},
+    base::storage::Storage,
     state::{context::use_lab, saved::run},
     views::widgets::text::filled,
 };
@@ -39,7 +40,7 @@ pub(crate) fn FailedRequirement() -> Html {
 }
 
 fn heading(index: usize, at: Time) -> String {
-    format!("Requirement {} failed at {}:", index + 1, pace::tenths(at.as_ms()))
+    format!("Requirement {} failed at {}:", index + 1, tenths(at.as_ms()))
 }
 
 fn key(address: &str) -> String {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, text::tenths};
 use lab_picture::motion::MAX_DELAY_MS;
 use lab_runtime::machine::Time;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
@@ -71,7 +71,7 @@ fn delay_notice() -> String {
 /// Returns the simulated time. In slow motion, only its milliseconds change.
 fn clock(snapshot: &Snapshot) -> String {
     let is_slow = snapshot.pace.as_ref().is_some_and(|pace| pace.is_slow);
-    if is_slow { pace::seconds(snapshot.now) } else { pace::tenths(snapshot.now.as_ms()) }
+    if is_slow { pace::seconds(snapshot.now) } else { tenths(snapshot.now.as_ms()) }
 }
 
 pub(crate) fn speed_menu(lab: &Lab, snapshot: &Snapshot) -> Html {

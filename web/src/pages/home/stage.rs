@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, text::tenths};
 use lab_lessons::step::picture::{Axis, Body, Log, Participant, Picture, Row, Tile, TileKind, Tone};
 use lab_picture::{
     activity::{Channel, History},
@@ -14,10 +14,11 @@ use yew::prelude::*;
 
 use super::failover::{self, Failover, Outcome};
 use crate::{
-    base::{icon::Glyph, pace},
+    base::icon::Glyph,
     state::{
         lab::Snapshot,
-        model::{self, count, runs},
+        model,
+        model::{count, runs},
     },
     views::{
         directed::{Handle, PictureView},
@@ -188,7 +189,7 @@ impl FailoverPicture<'_> {
             return Some("Timed out".to_owned());
         }
         let silent_ms = model::countdown(self.view, broker).map(|(_, silent_ms, _)| silent_ms);
-        Some(silent_ms.map_or("Silent".to_owned(), |ms| format!("Silent for {}", pace::tenths(ms))))
+        Some(silent_ms.map_or("Silent".to_owned(), |ms| format!("Silent for {}", tenths(ms))))
     }
 
     /// Renders the label of the wire between a broker and the controller, with the broker's session.

@@ -1,6 +1,6 @@
 //! The words under the home page's picture: the steps of a failover, or the state of the followers.
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, text::tenths};
 use lab_runtime::view::{BrokerState, ProcessState};
 use yew::prelude::*;
 
@@ -8,9 +8,9 @@ use super::{
     failover::{Failover, Outcome},
     stage::FailoverPicture,
 };
-use crate::{
-    base::pace,
-    state::model::{self, count, runs},
+use crate::state::{
+    model,
+    model::{count, runs},
 };
 
 /// Renders the steps of the failover so far, or what the picture shows without one.
@@ -95,7 +95,7 @@ fn ending(outcome: Outcome) -> Html {
         0 => ("is-good", "No acknowledged record was lost.".to_owned()),
         lost => ("is-bad", format!("The cluster lost {}.", count(lost as usize, "acknowledged record"))),
     };
-    let takeover = format!("Broker {} took over in {}. ", outcome.leader, pace::tenths(outcome.took_ms));
+    let takeover = format!("Broker {} took over in {}. ", outcome.leader, tenths(outcome.took_ms));
     html! { <li {class}><b aria-hidden="true">{ "3" }</b><strong><span>{ takeover }</span><span>{ loss }</span></strong></li> }
 }
 

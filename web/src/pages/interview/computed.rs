@@ -2,13 +2,14 @@
 
 use std::rc::Rc;
 
+use lab_common::text::tenths;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 use super::{Footer, InterviewPageProps, ViewProps};
 use crate::{
-    base::{hooks::use_heading, icon::Glyph, pace},
+    base::{hooks::use_heading, icon::Glyph},
     state::{
         context::{use_click, use_lab},
         lab::{Place, Snapshot},
@@ -88,7 +89,7 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
             if is_showing {
                 <div class="iv-playback">
                     <button class="ui-icon" aria-label={label} title={label} onclick={move |_| toggle.toggle()}><Glyph name={glyph} /></button>
-                    <span>{ pace::tenths(snapshot.now.as_ms()) }</span>
+                    <span>{ tenths(snapshot.now.as_ms()) }</span>
                     if is_watching {
                         <button class="ui-button iv-skip" ref={skip_button} onclick={skip}>{ "Skip to the result" }</button>
                     } else {

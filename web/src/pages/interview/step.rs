@@ -1,11 +1,12 @@
 //! The cluster beside an open question's follow-up, which performs the lesson step that the model answer links to.
 
+use lab_common::text::tenths;
 use lab_lessons::{answers, interview::Turn};
 use yew::prelude::*;
 
 use super::{InterviewPageProps, computed::inspector};
 use crate::{
-    base::{icon::Glyph, pace},
+    base::icon::Glyph,
     pages::frame::directed::StepPicture,
     state::{
         context::{use_click, use_lab},
@@ -39,7 +40,7 @@ pub(super) fn RunningStep(InterviewPageProps { snapshot, ui }: &InterviewPagePro
             }
             <div class="iv-playback">
                 <button class="ui-icon" aria-label={label} title={label} onclick={move |_| toggle.toggle()}><Glyph name={glyph} /></button>
-                <span>{ pace::tenths(snapshot.now.as_ms()) }</span>
+                <span>{ tenths(snapshot.now.as_ms()) }</span>
                 <button class="ui-button" onclick={move |_| lab.repeat_interview_step()}><Glyph name="replay" />{ "Run it again" }</button>
             </div>
             { inspector(snapshot, ui, close) }

@@ -2,7 +2,11 @@
 
 use bytes::Bytes;
 use lab_client::tool::is_inspection;
-use lab_common::id::EventId;
+use lab_common::{id::EventId, text::thousandths};
+use lab_lessons::{
+    Lesson, Template, Variables,
+    quiz::{self, Question, QuestionError},
+};
 use lab_runtime::{
     machine::Time,
     trace::Event,
@@ -11,11 +15,6 @@ use lab_runtime::{
 use lab_sim::{
     goal::Evidence,
     sim::{self, Session, World, timeline::Timeline},
-};
-
-use lab_lessons::{
-    Lesson, Template, Variables,
-    quiz::{self, Question, QuestionError},
 };
 
 use super::{Branch, Step};
@@ -282,7 +281,7 @@ impl Sim {
             Some((_, at)) => {
                 // The parent's actions precede the fork, so name the branch after the first action from the fork on.
                 let own = b.actions.iter().find(|(done, action)| *done >= at && !is_recorded(action));
-                let place = format!("fork {i}, {}.{:03} s", at.as_ms() / 1000, at.as_ms() % 1000);
+                let place = format!("fork {i}, {}", thousandths(at.as_ms()));
                 let Some(mut own) = own.map_or(Some("no actions yet".into()), |(_, action)| label(action)) else {
                     return place;
                 };

@@ -3,8 +3,9 @@
 use std::fmt::Write;
 
 use lab_browse::time::Clock;
+pub(crate) use lab_common::text::{counted, number};
 
-pub(crate) use crate::base::units::{counted, duration, number, size};
+pub(crate) use crate::base::units::size;
 
 /// Returns the web browser's clock, which shows and reads times in its own zone if `is_local`, and otherwise in UTC.
 pub(crate) fn clock(is_local: bool) -> Clock {
@@ -59,9 +60,7 @@ mod tests {
 
     #[test]
     fn extreme_numbers_are_formatted() {
-        assert_eq!(number(i64::MIN), "-9,223,372,036,854,775,808");
         assert_eq!(clock(true).date_time(i64::MAX), i64::MAX.to_string());
         assert_eq!([0, 1024, 65_536, 1 << 30].map(size), ["0 bytes", "1.0 kB", "64 KiB", "1 GiB"]);
-        assert_eq!([604_800_000, 5_400_000, 999].map(duration), ["7 days", "90 minutes", "999 ms"]);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::text::tenths;
 use lab_picture::{
     activity::Mark,
     frame::{Frame, Pace, PaceLabel},
@@ -10,7 +11,7 @@ use lab_picture::{
 use lab_runtime::{machine::Time, trace::Event, view::ClusterView};
 
 use super::{CourseView, Lab, State, course::Course, run_until};
-use crate::{base::pace, state::model};
+use crate::state::model;
 
 /// The wall-clock time between two snapshots while nothing departs or arrives. Countdowns show tenths of a second.
 const INTERVAL_MS: f64 = 100.0;
@@ -135,7 +136,7 @@ impl State {
         Some(match self.course.as_ref().and_then(Course::step_pace) {
             Some(pace) => pace?.label(speed),
             None if self.is_delayed() => {
-                let text = format!("{} behind", pace::tenths(self.backend.now().ms_since(frame.time) + 50));
+                let text = format!("{} behind", tenths(self.backend.now().ms_since(frame.time) + 50));
                 PaceLabel { text, ..frame.pace.label(1.0) }
             }
             None if self.is_real() => Pace::RealTime.label(1.0),

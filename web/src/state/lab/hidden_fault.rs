@@ -1,6 +1,9 @@
 //! "Break something for me": injects a fault that stays hidden until the user has named it.
 
-use lab_common::id::{NodeId, NodeKind};
+use lab_common::{
+    id::{NodeId, NodeKind},
+    text::tenths,
+};
 use lab_lessons::quiz::{AnswerOption, Question};
 use lab_runtime::{
     machine::Time,
@@ -8,10 +11,7 @@ use lab_runtime::{
     view::{Action, ClusterView, NodeState, NodeView, ProcessState},
 };
 
-use crate::{
-    base::pace,
-    state::{backend::Backend, model, saved::HIDDEN_FAULT},
-};
+use crate::state::{backend::Backend, model, saved::HIDDEN_FAULT};
 
 /// The latency added in each direction when the hidden fault of the "Find the fault" exercise is a slow network.
 const SLOW_MS: u64 = 700;
@@ -164,7 +164,7 @@ impl HiddenFault {
                 let name = format!("{broker} {}", fault.name());
                 let right = broker == self.broker && fault == self.fault;
                 let why = match right {
-                    true => format!("{} The fault began at {}.", fault.signs(), pace::tenths(self.at.as_ms())),
+                    true => format!("{} The fault began at {}.", fault.signs(), tenths(self.at.as_ms())),
                     false => format!("Your answer was that broker {name}."),
                 };
                 let text = format!("Broker {name}");

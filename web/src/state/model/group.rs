@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use lab_common::{
     id::{NodeId, TopicPartition},
     order::Order,
+    text::tenths,
 };
 use lab_runtime::{
     machine::Time,
@@ -278,7 +279,7 @@ impl Reader<'_> {
         let progress = reconciled.and(member.reconciliation.as_ref());
         let session = || {
             let left = member.session_ends.map_or(0, |ends| ends.ms_since(self.view.at));
-            format!("its session ends in {}", seconds(left))
+            format!("its session ends in {}", tenths(left))
         };
         let preparing = self.group.is_some_and(|group| group.state == GroupState::PreparingRebalance);
         let words = match process {
@@ -409,7 +410,7 @@ impl Reader<'_> {
             _ => None,
         });
         match since.flatten() {
-            Some(since) => format!("not read for {}", seconds(self.view.at.ms_since(since))),
+            Some(since) => format!("not read for {}", tenths(self.view.at.ms_since(since))),
             None => "not read".into(),
         }
     }
@@ -418,7 +419,7 @@ impl Reader<'_> {
     /// group is stable.
     fn rebalance_status(&self, id: &str, state: GroupState) -> String {
         let begun =
-            || self.phase_start(id).map(|at| format!(", {}", seconds(self.view.at.ms_since(at)))).unwrap_or_default();
+            || self.phase_start(id).map(|at| format!(", {}", tenths(self.view.at.ms_since(at)))).unwrap_or_default();
         let Some(group) = self.group else {
             // A group that never started has not needed a coordinator.
             return self.phase_start(id).map_or_else(String::new, |_| "coordinator unavailable".into());
@@ -472,10 +473,6 @@ pub fn lag<'a>(shares: impl IntoIterator<Item = &'a PartitionProgress>) -> Optio
 
 fn ends(kind: &EventKind) -> bool {
     matches!(kind, EventKind::Killed | EventKind::PowerLost | EventKind::Stopped | EventKind::Paused)
-}
-
-fn seconds(ms: u64) -> String {
-    format!("{}.{} s", ms / 1000, ms % 1000 / 100)
 }
 
 #[cfg(test)]

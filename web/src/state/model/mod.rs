@@ -20,8 +20,8 @@ pub(crate) mod subject;
 pub(crate) mod tiered;
 mod transaction;
 
-use lab_common::id::NodeId;
 pub(crate) use lab_common::text::count;
+use lab_common::{id::NodeId, text::plural};
 pub(crate) use lab_diagnosis::{
     cluster::{brokers, controllers, headlines, is_down, is_internal, is_internal_topic, list, runs},
     reconciliation,
@@ -186,7 +186,7 @@ pub fn nodes_up_summary(view: &ClusterView) -> String {
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());
     let (brokers, controllers) =
         (brokers(view).map(|(n, _)| n).filter(serves).count(), controllers(view).filter(up).count());
-    let of = |all: usize, what: &str| format!("of {all} {what}{}", if all == 1 { "" } else { "s" });
+    let of = |all: usize, what: &str| format!("of {all} {}", plural(all, what));
     let brokers = format!("{brokers} {} up", of(all_brokers, "broker"));
     format!("{brokers}, {controllers} {}", of(all_controllers, "controller"))
 }

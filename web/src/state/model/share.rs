@@ -1,13 +1,12 @@
 //! The view model of a share group (KIP-932): the delivery state of its records, and the locks that its members hold.
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, text::tenths};
 use lab_runtime::{
     trace::{Event, EventKind, GroupEvent, ShareOutcome},
     view::{ClusterView, DeliveryState, GroupView, ShareRangeView},
 };
 
 use super::count;
-use crate::base::pace;
 
 /// A share group's progress in one partition.
 #[derive(Clone, Debug, PartialEq)]
@@ -92,7 +91,7 @@ pub fn are_locks_known(partitions: &[SharePartition]) -> bool {
 
 /// Describes a member's locks, as in `holds 2 records, lock ends in 12.0 s`.
 pub fn held_text((records, left_ms): (usize, u64)) -> String {
-    format!("holds {}, lock ends in {}", count(records, "record"), pace::tenths(left_ms))
+    format!("holds {}, lock ends in {}", count(records, "record"), tenths(left_ms))
 }
 
 impl SharePartition {
@@ -141,7 +140,7 @@ impl Delivery {
 
     /// Describes the state, as in `acquired by A, lock ends in 12.0 s, delivery count 2`.
     pub fn text(&self) -> String {
-        let lock = self.lock.as_ref().map(|it| format!(" by {}, lock ends in {}", it.holder, pace::tenths(it.left_ms)));
+        let lock = self.lock.as_ref().map(|it| format!(" by {}, lock ends in {}", it.holder, tenths(it.left_ms)));
         format!("{}{}, delivery count {}", self.state.name(), lock.unwrap_or_default(), self.count)
     }
 }

@@ -3,6 +3,7 @@
 use lab_common::{
     id::{NodeId, TopicPartition},
     sorted::SortedMap,
+    text::plural,
 };
 use lab_runtime::{
     trace::{Event, EventKind, GroupEvent, ShareOutcome},
@@ -46,8 +47,7 @@ pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<Lag> {
     let consumers = model::without_group(past.view);
     if !consumers.is_empty() {
         let names: Vec<&str> = consumers.iter().map(|consumer| consumer.name.as_str()).collect();
-        let title =
-            format!("Lag of consumer{} {} (no group)", if names.len() == 1 { "" } else { "s" }, names.join(", "));
+        let title = format!("Lag of {} {} (no group)", plural(names.len(), "consumer"), names.join(", "));
         let ids: Vec<NodeId> = consumers.iter().map(|consumer| consumer.id).collect();
         let lag = consumers.iter().map(|consumer| model::lag_of(past.view, consumer)).sum();
         series.push(Lag { group: None, title, points: ending_at(fetch_lag(events, &ids), Some(lag)) });

@@ -1,6 +1,9 @@
 //! One replica in the grid: its role, its newest records, and on a leader the offsets that slide along them.
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    text::tenths,
+};
 use lab_picture::{
     activity::Mark,
     marks,
@@ -17,7 +20,7 @@ use super::{
     window::{End, ReplicaWindow, Window},
 };
 use crate::{
-    base::{icon::Glyph, pace},
+    base::icon::Glyph,
     state::model::key::KeyStyle,
     views::{directed::tile_class, motion::ring},
 };
@@ -62,7 +65,7 @@ impl Cx<'_> {
         let timer = self.timers.replica_lag(name, NodeId(headline.partition.leader), node.id);
         let timer = timer.filter(|_| standing == ReplicaStanding::InSync && node.process == ProcessState::Alive);
         let detail = match timer {
-            Some(timer) => format!("Lags, {} left", pace::tenths(timer.left_ms)),
+            Some(timer) => format!("Lags, {} left", tenths(timer.left_ms)),
 
             None if is_quiet && standing == ReplicaStanding::Leader => String::new(),
             None => replica.map(|replica| self.detail(headline, standing, replica, leader)).unwrap_or_default(),

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, text::capitalize};
 use lab_lessons::Scene;
 use lab_runtime::view::ClusterView;
 use web_sys::HtmlSelectElement;
@@ -54,8 +54,8 @@ pub(crate) fn SceneChoice(props: &SceneChoiceProps) -> Html {
         choose.dispatch(UiAction::Scene(Scene::named(&event.target_unchecked_into::<HtmlSelectElement>().value())));
     };
     let option = |scene: Scene| {
-        let (initial, rest) = if scene == Scene::Flow { "records" } else { scene.name() }.split_at(1);
-        html! { <option value={scene.name()}>{ format!("{}{rest}", initial.to_uppercase()) }</option> }
+        let name = if scene == Scene::Flow { "records" } else { scene.name() };
+        html! { <option value={scene.name()}>{ capitalize(name) }</option> }
     };
     html! {
         <select class="field" aria-label="Scene" title="What the picture shows (V)" ref={select} {onchange}>

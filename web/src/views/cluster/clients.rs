@@ -1,6 +1,6 @@
 //! The cards of consumers without a group, applications, and the systems outside Kafka.
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, text::capitalize};
 use lab_lessons::step::{
     marks,
     picture::{Body, Participant, Row, Shelf, Tone},
@@ -45,11 +45,6 @@ pub(super) fn participant(part: String, name: String, process: ProcessState, sta
 
 fn texts(lines: Vec<String>) -> Vec<Html> {
     lines.into_iter().map(Html::from).collect()
-}
-
-fn capitalized(text: &str) -> String {
-    let mut letters = text.chars();
-    letters.next().map(|first| first.to_uppercase().chain(letters).collect()).unwrap_or_default()
 }
 
 impl Cx<'_> {
@@ -153,7 +148,7 @@ impl Cx<'_> {
         let consumer = &it.consumer;
         let label = format!("Application {}", consumer.name);
         let (state, is_fault) = application::state(it);
-        let state = it.task_status().map_or_else(|| capitalized(state), str::to_owned);
+        let state = it.task_status().map_or_else(|| capitalize(state), str::to_owned);
         let state = (state, if is_fault { Tone::Bad } else { Tone::Plain });
         let mut participant = participant(
             format!("application:{}", consumer.name),
@@ -248,7 +243,7 @@ impl Cx<'_> {
 
 fn external(external: &ExternalView) -> Card {
     let kind = external.kind.name();
-    let label = capitalized(kind);
+    let label = capitalize(kind);
     Card {
         node: Some(external.id),
         participant: participant(

@@ -1,6 +1,9 @@
 //! A broker's name and state, and the cards that stand for brokers where they have no column.
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    text::tenths,
+};
 use lab_picture::{
     activity::Channel,
     marks,
@@ -12,9 +15,9 @@ use yew::prelude::*;
 
 use super::{Cx, buttons::ProcessButtons, rack::RackGroup};
 use crate::{
-    base::pace,
     state::{
-        model::{self, count, rack::Rack},
+        model,
+        model::{count, rack::Rack},
         ui::{Selection, UiAction},
     },
     views::{
@@ -130,10 +133,7 @@ impl Cx<'_> {
 
     /// Returns the time that is left of a silent broker's session.
     pub(super) fn session_left(&self, node: &NodeView) -> Option<String> {
-        self.timers
-            .get(DeadlineKind::BrokerSession, node.id)
-            .filter(|it| it.is_overdue)
-            .map(|it| pace::tenths(it.left_ms))
+        self.timers.get(DeadlineKind::BrokerSession, node.id).filter(|it| it.is_overdue).map(|it| tenths(it.left_ms))
     }
 
     pub(super) fn session_ring(&self, broker: NodeId) -> Option<Html> {

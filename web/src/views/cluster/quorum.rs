@@ -1,13 +1,12 @@
 //! The controllers: a row above the map or, when the quorum is selected, the whole stage with their metadata logs.
 
-use lab_common::order::Order;
+use lab_common::{order::Order, text::tenths};
 use lab_picture::{Scene, marks, place::Place, quorum, quorum::VoterCount};
 use lab_runtime::view::{ClusterView, ControllerView, DeadlineKind, NodeView, ProcessState};
 use yew::prelude::*;
 
 use super::{Cx, asides, buttons::ProcessButtons};
 use crate::{
-    base::pace,
     state::{lab::Aside, model},
     views::{
         directed::{
@@ -80,10 +79,8 @@ impl Cx<'_> {
         let vote = log
             .voted_for
             .map(|it| if it == node.id { ", voted for itself".into() } else { format!(", voted for {it}") });
-        let timer = self
-            .timers
-            .get(DeadlineKind::Election, node.id)
-            .map(|it| format!("Times out in {}", pace::tenths(it.left_ms)));
+        let timer =
+            self.timers.get(DeadlineKind::Election, node.id).map(|it| format!("Times out in {}", tenths(it.left_ms)));
 
         let shelf = marks::metadata_log(node, marks::first_metadata_offset(self.view));
         html! {

@@ -1,5 +1,6 @@
 //! A rack as a group around its nodes, with its controllers and its power switch.
 
+use lab_common::text::plural;
 use lab_runtime::view::Action;
 use yew::prelude::*;
 
@@ -45,7 +46,7 @@ pub(crate) fn RackGroup(props: &RackGroupProps) -> Html {
 
 /// Formats a rack's brokers, such as `brokers 1, 3`.
 fn brokers_text(rack: &Rack) -> String {
-    format!("broker{} {}", if rack.brokers.len() == 1 { "" } else { "s" }, model::list(&rack.brokers, ", "))
+    format!("{} {}", plural(rack.brokers.len(), "broker"), model::list(&rack.brokers, ", "))
 }
 
 fn controllers_noun(rack: &Rack) -> &'static str {

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::text::tenths;
 use lab_runtime::{machine::Time, trace::Event as Happened};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
@@ -117,7 +118,7 @@ fn history(parted: Time) -> String {
 fn played_on(name: &str, side: &Side) -> String {
     match side.played_on_ms {
         0 => String::new(),
-        ms => format!("For the comparison, {name} was run for another {}.{} s. ", ms / 1000, ms % 1000 / 100),
+        ms => format!("For the comparison, {name} was run for another {}. ", tenths(ms)),
     }
 }
 

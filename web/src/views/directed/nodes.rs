@@ -1,5 +1,6 @@
 //! The row of nodes: a grid with a line each for controllers, brokers and clients, and a column for each rack.
 
+use lab_common::text::tenths;
 use lab_picture::{
     frame::Timer,
     nodes::{Contents, Node, Nodes, Tier},
@@ -11,7 +12,6 @@ use yew::prelude::*;
 
 use super::{Cx, parts::placed_chip, tile_class, tone_class, who};
 use crate::{
-    base::pace,
     state::model::key::KeyStyle,
     views::motion::{Layer, Routing, Tiers, ring},
 };
@@ -139,7 +139,7 @@ fn voter_count(it: VoterCount) -> Html {
 }
 
 fn election_timer(timer: Timer) -> Html {
-    html! { <div class="nd-timer">{ ring(timer, "Time until it asks for votes") }{ format!("Times out in {}", pace::tenths(timer.left_ms)) }</div> }
+    html! { <div class="nd-timer">{ ring(timer, "Time until it asks for votes") }{ format!("Times out in {}", tenths(timer.left_ms)) }</div> }
 }
 
 pub(crate) fn metadata_tile(tile: &Tile) -> Html {

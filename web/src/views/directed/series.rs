@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use lab_common::order::Order;
-use lab_lessons::step::picture::{Band, Body, Note, Period, Plot, Row, StateColour, duration};
+use lab_common::{order::Order, text::short_duration};
+use lab_lessons::step::picture::{Band, Body, Note, Period, Plot, Row, StateColour};
 use yew::prelude::*;
 
 use super::{Cx, geometry::text_width};
@@ -100,7 +100,7 @@ impl Cx<'_> {
         let period = |band: &Band, period: &Period| {
             let share = |ms: u64| ms as f64 / band.length_ms.max(1) as f64;
             let width = share(period.to_ms - period.from_ms) * (to - from);
-            let length = period.is_gap.then(|| duration(period.to_ms - period.from_ms));
+            let length = period.is_gap.then(|| short_duration(period.to_ms - period.from_ms));
             let timed = length.as_ref().map(|it| format!("{} {it}", period.text));
             // "Broker 3" can be shortened to its number.
             let number = |it: &Period| it.text.rsplit(' ').next()?.parse::<u32>().ok();
@@ -191,7 +191,7 @@ fn shade_class(shade: StateColour) -> Classes {
 
 /// Renders the time axis. It has no length before the step starts, because that would give a prediction away.
 fn times(length_ms: Option<u64>, remark: Option<String>) -> Html {
-    html! { <div class="dr-times"><span>{ "0 s" }</span><b>{ remark }</b><span>{ length_ms.map(duration) }</span></div> }
+    html! { <div class="dr-times"><span>{ "0 s" }</span><b>{ remark }</b><span>{ length_ms.map(short_duration) }</span></div> }
 }
 
 /// Returns the next number from `value` on that has one significant digit, and is at least 5.

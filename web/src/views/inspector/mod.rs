@@ -12,7 +12,15 @@ mod wire;
 
 use std::rc::Rc;
 
+use bench::Bench;
+use facts::Facts;
+use lab_common::text::capitalize;
 use lab_runtime::trace::Names;
+use record::Journey;
+use state::State;
+use why::Why;
+pub use wire::Room as WireRoom;
+use wire::Wire;
 use yew::prelude::*;
 
 use crate::{
@@ -24,13 +32,6 @@ use crate::{
     },
     views::charts::Spark,
 };
-use bench::Bench;
-use facts::Facts;
-use record::Journey;
-use state::State;
-use why::Why;
-pub use wire::Room as WireRoom;
-use wire::Wire;
 
 #[derive(Properties, PartialEq)]
 pub struct InspectorProps {
@@ -46,7 +47,7 @@ pub fn Inspector(props: &InspectorProps) -> Html {
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let title = match &ui.selection {
         Selection::Partition(partition) => format!("Partition {partition}"),
-        Selection::Node(id) => capital(&snapshot.view.name(*id)),
+        Selection::Node(id) => capitalize(&snapshot.view.name(*id)),
         Selection::Record(record) => record.name(),
         Selection::Event(id) => match lab.event(*id) {
             Some(event) => format!("Event at {}", crate::base::pace::seconds(event.at)),
@@ -115,9 +116,4 @@ pub fn Tabs(props: &TabsProps) -> Html {
             }) }
         </div>
     }
-}
-
-fn capital(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }

@@ -15,6 +15,7 @@ mod wires;
 use std::rc::Rc;
 
 use gloo::events::EventListener;
+use lab_common::text::tenths;
 use lab_lessons::step::Surroundings;
 use lab_picture::{
     activity::Channel,
@@ -35,7 +36,7 @@ pub(crate) use self::{
 };
 use self::{flights::Moving, places::Places, step::StepWires, wires::Wires};
 use crate::{
-    base::{hooks::use_size, pace},
+    base::hooks::use_size,
     state::{
         context::use_lab,
         lab::{Snapshot, Telling},
@@ -204,7 +205,7 @@ pub(crate) fn use_revision() -> u64 {
 
 /// Draws a time-out as a ring that drains. `name` says what ends with it.
 pub(crate) fn ring(timer: Timer, name: &str) -> Html {
-    let title = format!("{name}: {} in all", pace::tenths(timer.length_ms));
+    let title = format!("{name}: {} in all", tenths(timer.length_ms));
     let style = format!("--left:{:.0}%", 100.0 * timer.share());
     html! { <i class={classes!("mo-ring", timer.is_overdue.then_some("is-overdue"))} {style} {title} aria-hidden="true" /> }
 }

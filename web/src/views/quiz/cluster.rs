@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
-use lab_common::id::{NodeId, NodeKind};
+use lab_common::{
+    id::{NodeId, NodeKind},
+    text::tenths,
+};
 use lab_runtime::view::{Action, ClusterView};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
@@ -10,7 +13,7 @@ use yew::prelude::*;
 
 use super::{Layout, QuestionForm, status};
 use crate::{
-    base::{icon::Glyph, pace},
+    base::icon::Glyph,
     state::{
         backend::action_label,
         context::use_lab,
@@ -70,7 +73,7 @@ pub(crate) fn ClusterQuestion(ClusterQuestionProps { snapshot, quiz }: &ClusterQ
         () if quiz.is_copy => "This is a copy. Your own cluster is unchanged".into(),
         () if quiz.is_held => "The map is held for this question, while the cluster runs on".into(),
         () if phase == Some(Phase::Open) && snapshot.live.is_none() => {
-            format!("A question about your cluster, at {}", pace::tenths(view.at.as_ms()))
+            format!("A question about your cluster, at {}", tenths(view.at.as_ms()))
         }
         () => "A question about your cluster".to_owned(),
     };

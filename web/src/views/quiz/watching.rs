@@ -1,20 +1,17 @@
 //! A locked-in answer while the simulation plays its outcome. Nothing here says whether it is right.
 
+use lab_common::text::tenths;
 use lab_lessons::quiz::Question;
 use yew::prelude::*;
 
-use crate::{
-    base::{icon::Glyph, pace},
-    state::lab::ActiveQuestion,
-    views::widgets::markdown::formatted,
-};
+use crate::{base::icon::Glyph, state::lab::ActiveQuestion, views::widgets::markdown::formatted};
 
 /// In a lesson's pane (`is_framed`), the question is left out to keep the events in view.
 pub(super) fn watching(active: &ActiveQuestion, question: &Question, is_framed: bool) -> Html {
     let Some(watch) = &active.watch else { return Html::default() };
     let given = active.draft.text(question).unwrap_or_default();
     let change = |change: &lab_lessons::Change| {
-        html! { <li key={change.text.clone()}><Glyph name="done" /><span>{ &change.text }</span><small>{ pace::tenths(change.after_ms) }</small></li> }
+        html! { <li key={change.text.clone()}><Glyph name="done" /><span>{ &change.text }</span><small>{ tenths(change.after_ms) }</small></li> }
     };
     html! {
         <form class="question is-watching" aria-label="Question">

@@ -2,6 +2,7 @@
 //!
 //! The subject is separate from the simulated registry's. CSS lays the editor out (`static/css/schema-editor.css`).
 
+use lab_common::text::capitalize;
 use lab_schema::{
     Conflict, Direction, Level,
     avro::{self, Field, Kind, Schema},
@@ -171,8 +172,7 @@ fn summary(schema: &Schema) -> String {
 
 /// Returns `clause` with a capital letter and a full stop.
 fn sentence(clause: &str) -> String {
-    let mut rest = clause.chars();
-    format!("{}{}.", rest.next().unwrap_or_default().to_ascii_uppercase(), rest.as_str())
+    format!("{}.", capitalize(clause))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 mod axis;
 mod segments;
 
-use lab_common::{id::NodeId, order::Order};
+use lab_common::{id::NodeId, order::Order, text::duration_in_words};
 use lab_lessons::Part;
 use lab_picture::{activity::Channel, place::Place};
 use lab_runtime::view::{
@@ -18,7 +18,6 @@ use super::{
     controls, widgets,
 };
 use crate::{
-    base::units::duration,
     state::model::{count, tiered},
     views::widgets::{
         geometry::{Rect, Wire, rect},
@@ -286,7 +285,7 @@ fn consumer(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) -> 
 
 fn policy(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {
     let limit = |ms: Option<u64>, bytes: Option<u64>| {
-        let limits = ms.map(|ms| duration(ms as i64)).into_iter().chain(bytes.map(tiered::size));
+        let limits = ms.map(|ms| duration_in_words(ms as i64)).into_iter().chain(bytes.map(tiered::size));
         limits.reduce(|time, size| format!("{time} or {size}")).unwrap_or_else(|| "unlimited".into())
     };
     let total = limit(log.retention_ms, log.retention_bytes);

@@ -2,6 +2,7 @@
 //!
 //! Its height depends on the number of windows, so CSS lays it out (`static/css/windows.css`).
 
+use lab_common::text::exact_duration;
 use lab_runtime::view::{ApplicationView, StoreView, TopologyView, WindowedRecord};
 use yew::prelude::*;
 
@@ -41,11 +42,11 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let store = topology.stores.iter().find(|it| it.task == cx.subject.partition.partition).unwrap_or(&empty);
     let timeline = Timeline::new(&application.consumer.name, topology, store);
     canvas.event = store.windowed.last().filter(|record| record.is_late).map(|record| {
-        let closed = seconds(timeline.start_of(record.timestamp) + timeline.size + timeline.grace);
+        let closed = exact_duration(timeline.start_of(record.timestamp) + timeline.size + timeline.grace);
         format!(
             "Offset {} was dropped: its window closed at {closed}, and stream time is {}.",
             record.offset,
-            seconds(record.stream_time)
+            exact_duration(record.stream_time)
         )
     });
     widgets::intake(cx, canvas, &cx.subject.partition, application.consumer.id, cx.width * 0.6);
@@ -61,12 +62,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     cx.height
 }
 
-pub(super) fn seconds(ms: i64) -> String {
-    if ms % 1000 == 0 { format!("{} s", ms / 1000) } else { format!("{ms} ms") }
-}
-
 fn chip(cx: &Cx<'_>, record: &WindowedRecord, prefix: &str) -> Chip {
-    let chip = cx.styled(Chip::new(Some(&record.key), Some(&format!("{prefix}{}", seconds(record.timestamp)))));
+    let chip = cx.styled(Chip::new(Some(&record.key), Some(&format!("{prefix}{}", exact_duration(record.timestamp)))));
     Chip { tag: record.is_late.then_some(FAILED), ..chip }
 }
 
@@ -77,7 +74,7 @@ fn input(cx: &Cx<'_>, store: &StoreView) -> Html {
     let column = |offset: i64| {
         let seen = store.windowed.iter().rfind(|record| record.offset == offset);
         let chip = seen.map(|record| chip(cx, record, cx.pick("at ", ""))).or_else(|| cx.chip_at(name, offset))?;
-        let stream_time = seen.map_or_else(|| "–".to_owned(), |record| seconds(record.stream_time));
+        let stream_time = seen.map_or_else(|| "–".to_owned(), |record| exact_duration(record.stream_time));
         Some(
             html! { <li key={offset}>{ chip.inline(cx.pick(Shape::Tile, Shape::Badge)) }<span>{ offset }</span><b>{ stream_time }</b></li> },
         )
@@ -141,15 +138,20 @@ impl<'a> Timeline<'a> {
     }
 
     fn range(&self, start: i64) -> String {
-        format!("{} to {}", seconds(start).trim_end_matches(" s"), seconds(start.saturating_add(self.size)))
+        format!(
+            "{} to {}",
+            exact_duration(start).trim_end_matches(" s"),
+            exact_duration(start.saturating_add(self.size))
+        )
     }
 
     fn draw(&self, cx: &Cx<'_>, application: &ApplicationView) -> Html {
         let (view, part) = (&application.consumer, format!("application:{}", self.name));
         let class =
             if application::has_run(application) { widgets::process_class(view.process) } else { Some("is-absent") };
-        let grace = if self.grace == 0 { "no grace".to_owned() } else { format!("{} of grace", seconds(self.grace)) };
-        let setting = html! { <small>{ format!("{}{grace}", cx.pick(format!("Windows of {}, ", seconds(self.size)), String::new())) }</small> };
+        let grace =
+            if self.grace == 0 { "no grace".to_owned() } else { format!("{} of grace", exact_duration(self.grace)) };
+        let setting = html! { <small>{ format!("{}{grace}", cx.pick(format!("Windows of {}, ", exact_duration(self.size)), String::new())) }</small> };
         let ticks = (0..=self.length() / (self.size / 2).max(1))
             .map(|index| self.first.saturating_add(index * (self.size / 2).max(1)));
         let stream_part = format!("stream-time:{}", self.name);
@@ -159,11 +161,11 @@ impl<'a> Timeline<'a> {
                 <div class="sc-track">
                     if let Some(time) = self.store.stream_time {
                         <div class="sc-now" style={self.place(time, 0)}>
-                            <span class={classes!("sc-pill", cx.lit(&stream_part))} data-part={stream_part.clone()}><Glyph name="clock" />{ format!("Stream time {}", seconds(time)) }</span>
+                            <span class={classes!("sc-pill", cx.lit(&stream_part))} data-part={stream_part.clone()}><Glyph name="clock" />{ format!("Stream time {}", exact_duration(time)) }</span>
                         </div>
                     }
                     { for self.starts().map(|start| self.window(cx, start)) }
-                    <div class="sc-ticks" aria-hidden="true">{ for ticks.map(|time| html! { <span style={self.place(time, 0)}>{ seconds(time) }</span> }) }</div>
+                    <div class="sc-ticks" aria-hidden="true">{ for ticks.map(|time| html! { <span style={self.place(time, 0)}>{ exact_duration(time) }</span> }) }</div>
                 </div>
                 <small>{ "Event time" }</small>
                 { controls::process(cx, view.id, &format!("application {}", self.name), view.process) }
@@ -183,8 +185,11 @@ impl<'a> Timeline<'a> {
                 </div>
             }
         };
-        let closes =
-            format!("{} at {}", if is_closed { "Closed" } else { "Closes" }, seconds(end.saturating_add(self.grace)));
+        let closes = format!(
+            "{} at {}",
+            if is_closed { "Closed" } else { "Closes" },
+            exact_duration(end.saturating_add(self.grace))
+        );
         html! {
             <div key={start} class={classes!("sc-lane", is_closed.then_some("is-closed"))}>
                 <div class={classes!("sc-window", cx.lit(&part))} data-part={part.clone()} style={self.place(start, self.size)}>
@@ -193,7 +198,7 @@ impl<'a> Timeline<'a> {
                 </div>
                 if self.grace > 0 {
                     <div class={classes!("sc-grace", cx.lit(&grace_part))} data-part={grace_part.clone()} style={self.place(end, self.grace)}>
-                        <b>{ cx.pick(format!("Grace {}", seconds(self.grace)), "Grace".into()) }</b>if !cx.is_narrow() { <small>{ closes }</small> }
+                        <b>{ cx.pick(format!("Grace {}", exact_duration(self.grace)), "Grace".into()) }</b>if !cx.is_narrow() { <small>{ closes }</small> }
                     </div>
                 }
                 <div>{ for self.store.windowed.iter().filter(|it| self.start_of(it.timestamp) == start).map(record) }</div>

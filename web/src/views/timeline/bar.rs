@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::text::tenths;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -59,7 +60,7 @@ pub fn Bar(props: &BarProps) -> Html {
             }
             <span class="end">
                 if let Some(why) = &s.no_rewind { <span class="small dim">{ why }</span> }
-                if behind > 0 && !live { <span class="small dim">{ format!("{}.{} s behind the head", behind / 1000, behind % 1000 / 100) }</span> }
+                if behind > 0 && !live { <span class="small dim">{ format!("{} behind the head", tenths(behind)) }</span> }
                 if !live { <button class="btn" onclick={fork}><Icon name="fork" />{ "Fork here" }</button> }
             </span>
         </div>

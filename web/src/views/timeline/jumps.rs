@@ -1,10 +1,11 @@
 //! The timeline's controls that a playback bar lacks: jumping between interesting events, and forking.
 
+use lab_common::text::tenths;
 use yew::prelude::*;
 
 use super::bar::BarProps;
 use crate::{
-    base::{icon::Icon, pace},
+    base::icon::Icon,
     state::{backend::Step, context::use_lab},
 };
 
@@ -25,7 +26,7 @@ pub(super) fn Jumps(BarProps { snapshot }: &BarProps) -> Html {
             if let Some(why) = &snapshot.no_rewind { <span class="dim">{ format!("{position}; {why}") }</span> } else {
                 { jump("Previous interesting event", "previous-big", Step::PreviousInteresting) }
                 { jump("Next interesting event", "next-big", Step::NextInteresting) }
-                <span class="dim">{ position }if behind_ms > 0 { <br />{ format!("{} behind the head", pace::tenths(behind_ms)) } }</span>
+                <span class="dim">{ position }if behind_ms > 0 { <br />{ format!("{} behind the head", tenths(behind_ms)) } }</span>
                 <button class="btn push" onclick={fork}><Icon name="fork" />{ "Fork here" }</button>
             }
         </div>

@@ -1,9 +1,10 @@
 //! The cards of a round: the selected event with its causes, the steps, the notes and the program's output.
 
+use lab_common::text::thousandths;
 use lab_grader::report::{Report, RoundReport, Step};
 use yew::prelude::*;
 
-use super::{clipped, seconds};
+use super::clipped;
 use crate::{state::challenge::explanation::Explanation, views::widgets::command::Command};
 
 const MAX_NOTES: usize = 30;
@@ -25,14 +26,14 @@ pub(super) fn moment(
     let cause = |index: usize| {
         html! {
             <li><button onclick={seek.reform(move |_| index)}>
-                <small>{ seconds(events[index].at_ms) }</small><span>{ clipped(&events[index].text) }</span>
+                <small>{ thousandths(events[index].at_ms) }</small><span>{ clipped(&events[index].text) }</span>
             </button></li>
         }
     };
     let causes = explanation.causes(position);
     html! {
         <>
-            <p><b>{ seconds(event.at_ms) }</b>{ " · " }{ clipped(&event.text) }</p>
+            <p><b>{ thousandths(event.at_ms) }</b>{ " · " }{ clipped(&event.text) }</p>
             <button class="vd-why" aria-expanded={is_why_open.to_string()} onclick={toggle_why}>{ "Why?" }</button>
             if is_why_open && causes.is_empty() {
                 <p class="vd-causes">{ "No earlier event of this round caused it." }</p>

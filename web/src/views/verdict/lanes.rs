@@ -2,11 +2,11 @@
 //!
 //! The elements of one CSS grid name their lanes and slots, so that the styles can let time run across or down.
 
-use lab_common::sorted::SortedSet;
+use lab_common::{sorted::SortedSet, text::thousandths};
 use lab_grader::report::{Event, EventKind, Lane};
 use yew::prelude::*;
 
-use super::{clipped, kind_label, seconds};
+use super::{clipped, kind_label};
 use crate::{
     base::icon::Glyph,
     state::{
@@ -134,7 +134,7 @@ impl Diagram<'_> {
         let route = [Some(event.lane), event.to].into_iter().flatten().map(lane_name).collect::<Vec<_>>().join(" to ");
         html! {
             <div key={index} class="vd-slot">
-                <span class={classes!("vd-time", tone.clone())} style={area((0, 1), (slot, 1))}>{ seconds(event.at_ms) }</span>
+                <span class={classes!("vd-time", tone.clone())} style={area((0, 1), (slot, 1))}>{ thousandths(event.at_ms) }</span>
                 if from != to {
                     <i class={classes!("vd-arrow", (to < from).then_some("is-back"), tone.clone())} style={area(lanes, (slot, 1))} />
                 }

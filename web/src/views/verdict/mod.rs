@@ -7,6 +7,7 @@ mod timeline;
 
 use std::rc::Rc;
 
+use lab_common::text::capitalize;
 use lab_grader::report::{Report, Verdict};
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -153,13 +154,7 @@ fn clipped(text: &str) -> String {
     }
 }
 
-/// Formats a time in a round, such as `12.093 s`.
-fn seconds(ms: u64) -> String {
-    format!("{}.{:03} s", ms / 1000, ms % 1000)
-}
-
 /// Formats a kind of violation or a round's name as a label: `crash-loop` becomes "Crash loop".
 pub(crate) fn kind_label(kind: &str) -> String {
-    let mut letters = kind.chars().take(40).map(|letter| if letter == '-' { ' ' } else { letter });
-    letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect()
+    capitalize(&kind.chars().take(40).collect::<String>().replace('-', " "))
 }

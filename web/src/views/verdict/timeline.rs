@@ -1,10 +1,11 @@
 //! The bar that rewinds and plays a round. Its slider moves from event to event, so time is not to scale.
 
 use gloo::timers::callback::Timeout;
+use lab_common::text::thousandths;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-use super::{VerdictProps, clipped, seconds};
+use super::{VerdictProps, clipped};
 use crate::base::icon::Glyph;
 
 /// How long playback shows an ordinary event, and a step of the explanation.
@@ -46,7 +47,7 @@ pub(super) fn Timeline(props: &VerdictProps) -> Html {
         (event.target_unchecked_into::<HtmlInputElement>().value_as_number() as usize, false)
     });
     let percent = |position: usize| format!("{:.1}%", 100.0 * position as f64 / end as f64);
-    let at = seconds(events.get(position).map_or(explanation.round.duration_ms, |event| event.at_ms));
+    let at = thousandths(events.get(position).map_or(explanation.round.duration_ms, |event| event.at_ms));
     let label = events.get(position).map_or_else(|| "end of the round".into(), |event| clipped(&event.label));
     html! {
         <div class="ls-playback vd-timeline" role="group" aria-label="Timeline">

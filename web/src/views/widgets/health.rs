@@ -3,14 +3,14 @@
 use std::rc::Rc;
 
 use gloo::events::{EventListener, EventListenerOptions};
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, text::tenths};
 use lab_diagnosis::status::Level;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
 use crate::{
-    base::{icon::Glyph, pace},
+    base::icon::Glyph,
     state::{context::use_lab, lab::Snapshot, model},
 };
 
@@ -89,7 +89,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
                     }
                     // These change many times a second, which a screen reader must not announce.
                     <span aria-hidden="true" hidden={snapshot.sent.is_some()}>
-                        if let Some((next, ms)) = health.countdown { { format!(" {next} in {}.", pace::tenths(ms)) } }
+                        if let Some((next, ms)) = health.countdown { { format!(" {next} in {}.", tenths(ms)) } }
                         if let Some(note) = note { { format!(" {note}") } }
                     </span>
                 </p>

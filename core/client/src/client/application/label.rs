@@ -1,5 +1,6 @@
 //! Describes processors in plain English, for readers who do not know the scenario language.
 
+use lab_common::text::exact_duration;
 use lab_runtime::view::JoinKind;
 
 use super::{
@@ -18,7 +19,7 @@ impl Step {
             Processor::Split => "Split it into words".into(),
             Processor::Parse => "Parse the value as a number".into(),
             Processor::Fail(exception) => format!("Throw {exception}"),
-            Processor::Wait(ms) => format!("Work for {}", duration(*ms as i64)),
+            Processor::Wait(ms) => format!("Work for {}", exact_duration(*ms as i64)),
             Processor::EventTime(time) => match time.fields.first() {
                 Some((_, source)) => format!("Take the event time from {}", field(*source)),
                 None => format!("Set the event time to {} ms", time.tail),
@@ -46,9 +47,9 @@ fn aggregate(fold: Fold, window: Option<Window>) -> String {
     };
     match window {
         None => action.into(),
-        Some(Window { size_ms, grace_ms: 0 }) => format!("{action} in {} windows", duration(size_ms)),
+        Some(Window { size_ms, grace_ms: 0 }) => format!("{action} in {} windows", exact_duration(size_ms)),
         Some(Window { size_ms, grace_ms }) => {
-            format!("{action} in {} windows, with {} of grace", duration(size_ms), duration(grace_ms))
+            format!("{action} in {} windows, with {} of grace", exact_duration(size_ms), exact_duration(grace_ms))
         }
     }
 }
@@ -56,14 +57,10 @@ fn aggregate(fold: Fold, window: Option<Window>) -> String {
 fn label_join(Join { topic, kind, is_left, window }: &Join) -> String {
     let verb = if *is_left { "Left-join" } else { "Join" };
     match window {
-        Some(window) => format!("{verb} it with {topic} within {}", duration(window.size_ms)),
+        Some(window) => format!("{verb} it with {topic} within {}", exact_duration(window.size_ms)),
         None if *kind == JoinKind::GlobalTable => format!("{verb} it with the global table {topic}"),
         None => format!("{verb} it with the table {topic}"),
     }
-}
-
-fn duration(ms: i64) -> String {
-    if ms % 1000 == 0 { format!("{} s", ms / 1000) } else { format!("{ms} ms") }
 }
 
 fn field(field: Field) -> String {

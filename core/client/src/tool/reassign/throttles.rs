@@ -6,6 +6,7 @@ use lab_common::{
     id::TopicPartition,
     printable::printable,
     sorted::{SortedMap, SortedSet},
+    text::plural,
 };
 use lab_protocol::wire::{list_partition_reassignments::OngoingPartitionReassignment, metadata::MetadataResponse};
 
@@ -87,15 +88,19 @@ pub(super) fn set_for_dirs(
 /// Removes the throttles from all brokers, and from the topics of `moves` (`clearAllThrottles`).
 pub(super) fn clear(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let metadata = cluster.metadata("listNodes", Some(&[]))?;
-    let plural = |count: usize| if count == 1 { "" } else { "s" };
     let mut brokers: Vec<i32> = metadata.brokers.iter().map(|broker| broker.node_id).collect();
     brokers.sort_unstable();
-    writeln!(out, "Clearing broker-level throttles on broker{} {}", plural(brokers.len()), ids(&brokers))?;
+    writeln!(out, "Clearing broker-level throttles on {} {}", plural(brokers.len(), "broker"), ids(&brokers))?;
     for broker in brokers {
         alter_configs(cluster, BROKER, &broker.to_string(), BROKER_THROTTLES.map(|key| (key, None)))?;
     }
     let topics = Vec::from_iter(moves.iter().map(|one| one.topic.as_str()).collect::<SortedSet<_>>());
-    writeln!(out, "Clearing topic-level throttles on topic{} {}", plural(topics.len()), printable(&topics.join(",")))?;
+    writeln!(
+        out,
+        "Clearing topic-level throttles on {} {}",
+        plural(topics.len(), "topic"),
+        printable(&topics.join(","))
+    )?;
     for topic in topics {
         alter_configs(cluster, TOPIC, topic, TOPIC_THROTTLES.map(|key| (key, None)))?;
     }

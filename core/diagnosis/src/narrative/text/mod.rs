@@ -235,6 +235,6 @@ impl Fact {
 
     /// Returns the time since the action, as in " after 7.6 s", or nothing if no action is known.
     fn after(&self) -> String {
-        self.acted.map_or_else(String::new, |at| format!(" after {}", words::duration(self.event.at.ms_since(at))))
+        self.acted.map_or_else(String::new, |at| format!(" after {}", words::elapsed(self.event.at.ms_since(at))))
     }
 }

@@ -172,7 +172,7 @@ impl NarrativeWriter<'_> {
             Action::TellConsumer { consumer, command } => match command {
                 ConsumerCommand::Processing { ms: 0 } => (consumer, "let", " run at full speed".into()),
                 ConsumerCommand::Processing { ms } => {
-                    (consumer, "slowed", format!(" to {} per record", words::duration(*ms)))
+                    (consumer, "slowed", format!(" to {} per record", words::elapsed(*ms)))
                 }
                 ConsumerCommand::Seek { partition, to: OffsetReset::Earliest } => {
                     (consumer, "made", format!(" read {partition} from its beginning"))

@@ -66,7 +66,7 @@ impl NarrativeWriter<'_> {
             }
             // Good news would distract from a loss.
             Symptom::WritesResumed(partition) if self.loss().is_none() => {
-                let delay = words::duration(at.ms_since(self.narrative.began));
+                let delay = words::elapsed(at.ms_since(self.narrative.began));
                 let text = format!("Writes resumed after {delay}, starting with {partition}.");
                 vec![Step { at, event: None, part: format!("partition:{partition}"), text, tone: Tone::Good }]
             }

@@ -1,7 +1,10 @@
 //! Names, lists and numbers as the narratives write them.
 
-use lab_common::id::{NodeId, NodeKind, TopicPartition};
-pub(super) use lab_common::text::count;
+pub(super) use lab_common::text::{count, elapsed};
+use lab_common::{
+    id::{NodeId, NodeKind, TopicPartition},
+    text::plural,
+};
 use lab_runtime::{trace::Names, view::ClusterView};
 
 use super::WIDTH;
@@ -28,10 +31,6 @@ pub(in crate::narrative) fn client(view: &ClusterView, node: NodeId) -> &str {
     view.known(node).map_or("a client", |(_, name)| name)
 }
 
-pub(super) fn duration(ms: u64) -> String {
-    if ms < 1000 { format!("{ms} ms") } else { format!("{}.{} s", ms / 1000, ms % 1000 / 100) }
-}
-
 /// Joins `items` as in "1, 2 and 3".
 pub(in crate::narrative) fn list(items: &[String]) -> String {
     match items {
@@ -43,7 +42,7 @@ pub(in crate::narrative) fn list(items: &[String]) -> String {
 /// Names nodes of one kind, as in "brokers 1 and 2".
 pub(super) fn nodes(noun: &str, ids: &[NodeId]) -> String {
     let numbers: Vec<String> = ids.iter().map(NodeId::to_string).collect();
-    format!("{noun}{} {}", if ids.len() == 1 { "" } else { "s" }, list(&numbers))
+    format!("{} {}", plural(ids.len(), noun), list(&numbers))
 }
 
 /// Names up to `max` partitions, and counts more.

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_common::sorted::SortedSet;
+use lab_common::{sorted::SortedSet, text::tenths};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::view::Action;
 use strum::{EnumString, IntoStaticStr, VariantArray};
@@ -18,7 +18,7 @@ use crate::{
             failures::outage,
             producers::{crash_leader, lose_response},
         },
-        state::{State, count, seconds},
+        state::{State, count},
         tasks::Lab,
     },
 };
@@ -227,7 +227,7 @@ pub(super) async fn perform(lab: &Lab, chaos: &Chaos, fault: ChaosFault, held: &
             lab.state().reject(request.conn, error);
         }
         (ChaosFault::Delay, _) => {
-            held.log(&mut lab.state(), "Delay", &format!("was delayed by {}", seconds(DELAY_MS)));
+            held.log(&mut lab.state(), "Delay", &format!("was delayed by {}", tenths(DELAY_MS)));
             lab.sleep(DELAY_MS).await;
         }
         (ChaosFault::FailedSend, Held::Request(request)) => lab.state().fail_send(request),

@@ -1,7 +1,7 @@
 //! When the faults of `chaos` fire. The seed alone fixes their order: each waits for its own trigger, and is left out
 //! if the program does not send that. The notes name every fault that was left out, with the reason.
 
-use lab_common::random;
+use lab_common::{random, text::tenths};
 use lab_protocol::wire::api::ApiKey;
 
 use super::{
@@ -13,7 +13,7 @@ use crate::{
     report::FiredFault,
     round::{
         scripts::STALL_MS,
-        state::{State, count, seconds},
+        state::{State, count},
         tasks::Lab,
     },
 };
@@ -354,7 +354,7 @@ impl<'a> Injector<'a> {
         state.notes.extend(not_injected(&unfired));
         if let Some((ms, name)) = self.recoveries.iter().max() {
             let seen = count(self.recoveries.len(), "fault");
-            let time = seconds(*ms);
+            let time = tenths(*ms);
             state
                 .notes
                 .push(format!("The program was seen to recover from {seen}, at the latest {time} after {name}."));

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use lab_common::{
     hash::Fold,
     sorted::{SortedMap, SortedSet},
+    text::tenths,
 };
 use lab_history::{Checker, Kind, Operation, Position, RecordId, Sink};
 use lab_protocol::wire::batch::Record;
@@ -16,7 +17,7 @@ use crate::{
     round::{
         call::{Request, Write},
         scripts::STALL_MS,
-        state::{Partition, Role, State, count, excerpt, seconds},
+        state::{Partition, Role, State, count, excerpt},
         violation::ViolationKind,
     },
 };
@@ -230,7 +231,7 @@ impl State {
 
     pub(super) fn judge_lag(&mut self, ends: &[Place]) {
         if let Some((run, at)) = self.lagging(ends).filter(|_| !self.has_ended() && !self.has_stalled) {
-            let waited = seconds(STALL_MS);
+            let waited = tenths(STALL_MS);
             let name = at.name();
             let summary = format!(
                 "The program fetched nothing for {waited}, although {name} had records from offset {} on.",
@@ -246,7 +247,7 @@ impl State {
             let Some(since) = open.open_since else { continue };
             let what = match self.programs.runs[open.run].exit {
                 Some(exit) => format!("when the program {}", exit.describe()),
-                None if self.now > since + OPEN_TRANSACTION_MS => format!("after {}", seconds(self.now - since)),
+                None if self.now > since + OPEN_TRANSACTION_MS => format!("after {}", tenths(self.now - since)),
                 None => continue,
             };
             let id = excerpt(id.as_bytes());

@@ -3,15 +3,11 @@
 use std::rc::Rc;
 
 use bytes::Bytes;
+use lab_common::text::tenths;
 
 use crate::{
     report::{Event, EventKind, Lane, Place, Violation},
-    round::{
-        programs::GRACE_MS,
-        state::{State, seconds},
-        tasks::Lab,
-        violation::ViolationKind,
-    },
+    round::{programs::GRACE_MS, state::State, tasks::Lab, violation::ViolationKind},
 };
 
 const NO_SHARE: &str = "the group did not assign partitions to every instance";
@@ -85,7 +81,7 @@ async fn stop(lab: &Lab, run: usize) {
             (true, false) => {
                 Some("The program exited on SIGTERM without leaving its group, so its partitions were idle.".into())
             }
-            (false, _) => Some(format!("The program did not exit within {} of SIGTERM.", seconds(GRACE_MS))),
+            (false, _) => Some(format!("The program did not exit within {} of SIGTERM.", tenths(GRACE_MS))),
         };
         if let Some(summary) = summary {
             let violation = state.about_run(ViolationKind::NoLeave, summary, run);
@@ -126,7 +122,7 @@ pub(super) async fn slow_endpoint(lab: &Lab) -> Result<(), String> {
 pub(super) async fn slow_record(lab: &Lab) {
     let Some((victim, _)) = lab.hold_a_post().await else { return };
     let hold_ms = lab.state().round.hold_ms;
-    let text = format!("The POST of {} took {}.", lab.state().records[victim].name, seconds(hold_ms));
+    let text = format!("The POST of {} took {}.", lab.state().records[victim].name, tenths(hold_ms));
     lab.state().fault(Lane::Endpoint, "Slow POST", text, vec![victim]);
     lab.sleep(hold_ms).await;
     lab.state().endpoint.hold = None;
@@ -161,7 +157,7 @@ pub(super) async fn stuck_instance(lab: &Lab) -> Result<(), String> {
     if !has_let_go || lab.get(left_at).is_some_and(|at| at > end) {
         let mut state = lab.state();
         let summary =
-            format!("Instance 1 still had its partitions more than {} after it got stuck.", seconds(TAKEOVER_MS));
+            format!("Instance 1 still had its partitions more than {} after it got stuck.", tenths(TAKEOVER_MS));
         let [last, previous] = state.last_events(run);
         let steps = [fault, state.programs.runs[second].started, last, previous];
         let violation = state.violation(ViolationKind::Stalled, summary, vec![victim], &steps);

@@ -10,11 +10,12 @@ mod tables;
 use std::rc::Rc;
 
 use bytes::Bytes;
+use lab_common::text::tenths;
 
 use super::{
     endpoint::Post,
     input::{POISON_KINDS, Writing},
-    state::{Role, State, count, seconds},
+    state::{Role, State, count},
     tasks::Lab,
 };
 use crate::{
@@ -212,7 +213,7 @@ impl State {
         let Some(limit) = self.round.within_ms.filter(|limit| self.endpoint.busy_ms > *limit) else { return false };
         let left = self.missing().count();
         let all = self.records.len();
-        let time = seconds(limit);
+        let time = tenths(limit);
         let posts = count(self.endpoint.most_pending, "POST");
         let summary = format!(
             "After {time}, {left} of {all} records were still waiting. The program made at most {posts} at a time."

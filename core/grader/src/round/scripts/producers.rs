@@ -1,6 +1,6 @@
 //! Rounds in which the program writes its standard input to a topic.
 
-use lab_common::{id::NodeId, sorted::SortedSet};
+use lab_common::{id::NodeId, sorted::SortedSet, text::tenths};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::view::Action;
 
@@ -11,7 +11,7 @@ use crate::{
     report::{Event, EventKind, Lane, Place},
     round::{
         call::Request,
-        state::{Role, State, seconds},
+        state::{Role, State},
         tasks::Lab,
         violation::ViolationKind,
     },
@@ -81,7 +81,7 @@ async fn slow_broker(lab: &Lab, run: usize) {
     let Some(request) = first_produce(lab, run).await else { return };
     let hold_ms = lab.state().round.hold_ms;
     let records = lab.state().records_in(request.writes());
-    let text = format!("The broker did not read the Produce requests for {}.", seconds(hold_ms));
+    let text = format!("The broker did not read the Produce requests for {}.", tenths(hold_ms));
     let fault = lab.state().fault(Lane::Kafka, "Slow broker", text, records);
     if lab.until(hold_ms, |state| state.has_exited(run)).await {
         lab.state().note(fault, "The program exited meanwhile, so the requests were never stored.");
@@ -208,7 +208,7 @@ impl State {
             _ if self.programs.is_broken => return,
             None => (
                 ViolationKind::Stalled,
-                format!("The program neither exited nor stored a record for {}.", seconds(STALL_MS)),
+                format!("The program neither exited nor stored a record for {}.", tenths(STALL_MS)),
             ),
             Some(exit) if exit != Exit::Status(0) && !may_fail && is_complete => {
                 (ViolationKind::ExitStatus, format!("Every record is stored, but the program {}.", exit.describe()))

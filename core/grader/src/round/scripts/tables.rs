@@ -1,6 +1,7 @@
 //! Rounds in which the program rebuilds a table from a compacted topic, and posts it.
 
 use bytes::Bytes;
+use lab_common::text::tenths;
 use lab_protocol::wire::{fetch::FetchRequest, frame::decode_body};
 
 use super::STALL_MS;
@@ -12,7 +13,7 @@ use crate::{
         call::Call,
         input::Writing,
         programs::Run,
-        state::{Role, State, seconds},
+        state::{Role, State},
         tasks::Lab,
         violation::ViolationKind,
     },
@@ -141,7 +142,7 @@ async fn slow_fetch(lab: &Lab, hold_ms: u64) {
         lab.wait_for(10_000, |state| state.kept(request.conn)).await;
         lab.state().deliver(request.conn);
     }
-    let text = format!("After the first batch, the broker did not respond to fetches for {}.", seconds(hold_ms));
+    let text = format!("After the first batch, the broker did not respond to fetches for {}.", tenths(hold_ms));
     let fault = lab.state().fault(Lane::Kafka, "Slow fetches", text, Vec::new());
     lab.state().note(fault, "An empty poll does not mean that a consumer has reached the end offsets.");
     lab.until(hold_ms, |state| !state.endpoint.tables.is_empty()).await;
@@ -203,7 +204,7 @@ async fn judge_table(lab: &Lab, first: usize) -> Option<usize> {
     let mut state = lab.state();
     let Some((post, event)) = table else {
         if !state.programs.is_broken {
-            let summary = format!("The program posted no table within {}.", seconds(STALL_MS));
+            let summary = format!("The program posted no table within {}.", tenths(STALL_MS));
             let violation = state.about_run(ViolationKind::Stalled, summary, state.programs.run_of(instance));
             state.violations.push(violation);
         }

@@ -2,10 +2,11 @@
 
 use std::fmt::Write as _;
 
+use lab_common::text::thousandths;
 use lab_runtime::trace::Event;
 use serde_json::Value;
 
-use super::{duration_ms, seconds};
+use super::duration_ms;
 use crate::sim::World;
 
 /// Runs the script command `events`, which prints selected simulation events to `out`. The first of `words` is a
@@ -78,5 +79,6 @@ fn matches(json: &Value, conditions: &[String]) -> Result<bool, String> {
 }
 
 fn print_event(world: &World, event: &Event, out: &mut String) {
-    writeln!(out, "{:>10}  {:<4} {}", seconds(event.at), event.node, event.text(world)).expect("text grows");
+    writeln!(out, "{:>10}  {:<4} {}", thousandths(event.at.as_ms()), event.node, event.text(world))
+        .expect("text grows");
 }

@@ -25,7 +25,7 @@ pub(super) fn between(old: &str, new: &str) -> Vec<Line> {
     let deadline = Some(Instant::now() + SEARCH_TIME);
     let operations = capture_diff_slices_deadline(Algorithm::Patience, &keys(&old), &keys(&new), deadline);
     let gap = |count: usize| {
-        let text = format!("{count} unchanged line{}", if count == 1 { "" } else { "s" });
+        let text = lab_common::text::count(count, "unchanged line");
         (count > 0).then_some(Line { old: None, new: None, text })
     };
     let (mut lines, mut shown) = (Vec::new(), 0);

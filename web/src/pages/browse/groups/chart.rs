@@ -4,13 +4,14 @@ use lab_browse::{
     groups::{GetSamples, Kind, Partition, Sample},
     time::Clock,
 };
+use lab_common::text::duration_in_words;
 use yew::prelude::*;
 
 use super::is_problem;
 use crate::{
     pages::browse::POLL_MS,
     state::browse::{
-        format::{duration, number, prefix},
+        format::{number, prefix},
         hooks::{use_cluster, use_poll},
     },
 };
@@ -56,7 +57,7 @@ fn plot(samples: &[Sample], first: &Sample, last: &Sample, clock: &Clock) -> Htm
     let offsets: String = samples.iter().rev().map(|it| point(it, it.offset)).collect();
     let label = format!(
         "Over {}, the end offset went from {} to {}, and the group's offset from {} to {}.",
-        duration(last.at_ms - first.at_ms),
+        duration_in_words(last.at_ms - first.at_ms),
         number(first.end),
         number(last.end),
         number(first.offset),
@@ -79,7 +80,7 @@ fn legend(samples: &[Sample], last: &Sample, kind: Kind, partition: &Partition) 
     let rate = (last.end - earlier.end) as f64 * 1000.0 / (last.at_ms - earlier.at_ms).max(1) as f64;
     let rate = if (0.05..10.0).contains(&rate) { format!("{rate:.1}") } else { number(rate.round() as i64) };
     let unchanged = match partition.unchanged_ms {
-        ms @ 5000.. => format!("Unchanged for {}", duration(ms)),
+        ms @ 5000.. => format!("Unchanged for {}", duration_in_words(ms)),
         _ => String::new(),
     };
     let offset = if kind == Kind::Share { "Start" } else { "Committed" };

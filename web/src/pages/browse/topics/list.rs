@@ -1,6 +1,7 @@
 //! The table of all topics.
 
 use lab_browse::topics::{ListTopics, TopicList, TopicOrder, TopicSummary};
+use lab_common::text::duration_in_words;
 use yew::prelude::*;
 
 use super::{count_bound, fault, is_compacted, known, rate, trend};
@@ -11,7 +12,7 @@ use crate::{
         widgets::{CommandButton, Tone, edit, flag, loading, pager, problem, select, sparkline},
     },
     state::browse::{
-        format::{counted, duration, number, size},
+        format::{counted, number, size},
         hooks::{Polled, use_cluster},
     },
 };
@@ -85,9 +86,9 @@ fn table(list: &TopicList, is_searching: bool) -> Html {
 fn row(topic: &TopicSummary) -> Html {
     let retention = match (topic.cleanup_policy.as_deref(), topic.retention_ms) {
         (Some("compact"), _) => "Compacted".into(),
-        (_, Some(ms)) if is_compacted(topic) && ms >= 0 => format!("Compacted, {}", duration(ms)),
+        (_, Some(ms)) if is_compacted(topic) && ms >= 0 => format!("Compacted, {}", duration_in_words(ms)),
         (_, Some(..0)) => "No time limit".into(),
-        (_, ms) => known(ms, duration),
+        (_, ms) => known(ms, duration_in_words),
     };
     html! {
         <tr key={topic.name.clone()}>

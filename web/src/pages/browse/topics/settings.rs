@@ -7,6 +7,7 @@ use lab_browse::{
     cluster::{DescribeSettings, Setting},
     topics::{AddPartitions, ChangeSettings, DeleteTopic, EmptyTopic, Topic},
 };
+use lab_common::text::duration_in_words;
 use yew::prelude::*;
 
 use super::{count_bound, records::partition_name};
@@ -20,7 +21,7 @@ use crate::{
         },
     },
     state::browse::{
-        format::{counted, duration, excerpt, size},
+        format::{counted, excerpt, size},
         hooks::{use_action, use_cluster, use_poll},
     },
 };
@@ -107,7 +108,7 @@ fn value(name: &str, value: Option<&str>) -> String {
     match (name.rsplit('.').next(), value.trim().parse()) {
         (Some("ms" | "bytes"), Ok(i64::MAX)) => format!("{value} (no limit)"),
         (_, Ok(-1)) if DELETING.contains(&name) => "-1 (no limit)".into(),
-        (Some("ms"), Ok(ms @ 1000..)) => format!("{value} ({})", duration(ms)),
+        (Some("ms"), Ok(ms @ 1000..)) => format!("{value} ({})", duration_in_words(ms)),
         (Some("bytes"), Ok(bytes @ 1000..)) => format!("{value} ({})", size(bytes)),
         _ => excerpt(value, 500),
     }

@@ -9,6 +9,7 @@ use lab_browse::{
     resend::Run,
     topics::{DescribeTopic, Topic},
 };
+use lab_common::text::duration_in_words;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
@@ -34,7 +35,7 @@ use crate::{
     state::browse::{
         api::{NO_RESPONSE, NOT_FOUND, Problem},
         draft::Draft,
-        format::{duration, number, size},
+        format::{number, size},
         hooks::{use_cluster, use_poll, use_settled},
         kept, place,
         scan::{Reading, use_scan},
@@ -235,7 +236,7 @@ fn summary(topic: &Topic) -> Html {
         it.size_bytes.map(|bytes| ("", size(bytes), "")),
         rate(it).map(|rate| ("", rate, " per second")),
         is_compacted(it).then(|| ("", "compacted".into(), "")),
-        it.retention_ms.filter(|ms| expires && *ms >= 0).map(|ms| ("kept for ", duration(ms), "")),
+        it.retention_ms.filter(|ms| expires && *ms >= 0).map(|ms| ("kept for ", duration_in_words(ms), "")),
         topic.value_schema.as_ref().map(|schema| ("", schema.format.clone(), "")),
     ];
     let fact = |(index, (before, value, after)): (usize, (&str, String, &str))| {

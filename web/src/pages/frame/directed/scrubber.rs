@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::text::{tenths, thousandths};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -63,7 +64,7 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
 
     // In slow motion, only the milliseconds change. Otherwise it is rounded as the picture's time axis is.
     let is_slow = snapshot.pace.as_ref().is_some_and(|pace| pace.is_slow) || end.ms_since(start) < 1000;
-    let elapsed = format!("{:.*} s", if is_slow && now > start { 3 } else { 1 }, now.ms_since(start) as f64 / 1000.0);
+    let elapsed = if is_slow && now > start { thousandths(now.ms_since(start)) } else { tenths(now.ms_since(start)) };
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let is_waiting = view.phase == StepPhase::Ready;
     let is_still = is_waiting || start == end;

@@ -1,6 +1,7 @@
 //! The articles on errors: every protocol error code with its Java exception, and common client-side exceptions. The
 //! common ones also have a cause and a remedy.
 
+use lab_common::text::capitalize;
 use lab_protocol::wire::error::ErrorCode;
 
 use super::{Article, Definition, lessons_naming, rows};
@@ -16,7 +17,7 @@ pub(super) fn articles() -> Vec<Article> {
             name: error.name(),
             lessons: lessons_naming(&[error.name(), &exception]),
             aliases: vec![exception],
-            definitions: vec![Definition { label, default: None, text: format!("{}.", capitalized(error.message())) }],
+            definitions: vec![Definition { label, default: None, text: format!("{}.", capitalize(error.message())) }],
         }
     });
     let client = rows(include_str!("client_exceptions.txt")).map(|[name, client, text]| Article {
@@ -38,10 +39,5 @@ pub(super) fn articles() -> Vec<Article> {
 /// Derives the Java exception's name from an error's name: `NOT_COORDINATOR` becomes `NotCoordinatorException`.
 fn regular_exception(name: &str) -> String {
     let words = name.trim_end_matches("_EXCEPTION").split('_');
-    words.map(|word| capitalized(&word.to_lowercase())).chain(["Exception".into()]).collect()
-}
-
-fn capitalized(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(chars).collect()
+    words.map(|word| capitalize(&word.to_lowercase())).chain(["Exception".into()]).collect()
 }

@@ -1,10 +1,11 @@
 //! The newest record on an axis of time, at the timestamp by which retention judges it.
 
+use lab_common::text::duration_in_words;
 use lab_runtime::view::ReplicaView;
 use yew::prelude::*;
 
 use crate::{
-    base::{icon::Glyph, units::duration},
+    base::icon::Glyph,
     views::{
         scene::{
             canvas::{Canvas, Card, Line},
@@ -37,10 +38,14 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, area: Re
             );
         }
         let kept = Rect { x: limit, w: track.right() - limit, ..track };
-        canvas.card(cx, Card::new("retention", kept, "sc-age"), format!("Kept for {}", duration(ms as i64)).into());
+        canvas.card(
+            cx,
+            Card::new("retention", kept, "sc-age"),
+            format!("Kept for {}", duration_in_words(ms as i64)).into(),
+        );
     }
     canvas.wire(&Wire::through(&[(track.x, track.bottom()), (track.right(), track.bottom())]), Line::Idle);
-    let ago = format!("{} ago", duration(behind_ms as i64));
+    let ago = format!("{} ago", duration_in_words(behind_ms as i64));
     for (part, name, time, age_ms) in
         [("clock:producer", "Producer's clock", &*ago, behind_ms), ("clock:broker", "Broker's clock", "Now", 0.0)]
     {

@@ -1,6 +1,6 @@
 //! A windowed join of one task: the two inputs, each left record's window on an axis of event time, and the results.
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, text::exact_duration};
 use lab_runtime::view::{JoinInput, JoinResult};
 use yew::prelude::*;
 
@@ -12,7 +12,6 @@ use crate::{
             canvas::{Canvas, Line},
             context::Cx,
             widgets,
-            windows::seconds,
         },
         widgets::{
             geometry::Wire,
@@ -44,25 +43,26 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, join: &Join<'_>) -> Html {
     let waiting = axis.lanes.iter().rfind(|it| it.is_pending);
     canvas.event = waiting
         .map(|it| format!("The record of {} waits for a match with a timestamp from {}.", it.key, axis.range(it)));
-    let setting = format!("Each left record has a window from {0} before it to {0} after it", seconds(view.window_ms));
+    let setting =
+        format!("Each left record has a window from {0} before it to {0} after it", exact_duration(view.window_ms));
     let ticks = (0..=(axis.end - axis.start) / axis.tick).map(|index| axis.start + index * axis.tick);
     let track = html! {
         <div class="sc-track jn-track">
             if let Some(time) = axis.stream_time {
                 <div class={classes!("sc-now", (axis.share(time) > 0.6).then_some("is-far"))} style={axis.place(time, time)}>
-                    <span class={classes!("sc-pill", cx.lit("stream-time"))} data-part="stream-time"><Glyph name="clock" />{ format!("Stream time {}", seconds(time)) }</span>
+                    <span class={classes!("sc-pill", cx.lit("stream-time"))} data-part="stream-time"><Glyph name="clock" />{ format!("Stream time {}", exact_duration(time)) }</span>
                 </div>
             }
             { for axis.lanes.iter().map(|record| axis.lane(cx, record)) }
             if axis.lanes.is_empty() { <div class="jn-lane"><small>{ "No record has arrived yet." }</small></div> }
-            <div class="sc-ticks" aria-hidden="true">{ for ticks.map(|time| html! { <span style={axis.place(time, time)}>{ seconds(time) }</span> }) }</div>
+            <div class="sc-ticks" aria-hidden="true">{ for ticks.map(|time| html! { <span style={axis.place(time, time)}>{ exact_duration(time) }</span> }) }</div>
         </div>
     };
     html! {
         <>
             { axis.side(cx, "left", &TopicPartition::new(join.left(), task)) }
             { axis.side(cx, "right", &TopicPartition::new(&view.right, task)) }
-            { join.card(cx, cx.pick(setting, format!("±{}", seconds(view.window_ms))), track) }
+            { join.card(cx, cx.pick(setting, format!("±{}", exact_duration(view.window_ms))), track) }
             { axis.results(cx, task) }
         </>
     }
@@ -91,7 +91,7 @@ fn word(record: &JoinInput) -> String {
     let is_time =
         |word: &&str| word.parse::<i64>().is_ok_and(|it| [it, it.saturating_mul(1000)].contains(&record.timestamp));
     let words: Vec<&str> = record.value.split_whitespace().filter(|word| !is_time(word)).collect();
-    if words.is_empty() { seconds(record.timestamp) } else { words.join(" ") }
+    if words.is_empty() { exact_duration(record.timestamp) } else { words.join(" ") }
 }
 
 impl<'a> Axis<'a> {
@@ -123,7 +123,8 @@ impl<'a> Axis<'a> {
 
     fn range(&self, record: &JoinInput) -> String {
         let window = self.join.view.window_ms;
-        let (from, to) = (seconds((record.timestamp - window).max(0)), seconds(record.timestamp + window));
+        let (from, to) =
+            (exact_duration((record.timestamp - window).max(0)), exact_duration(record.timestamp + window));
         format!("{} to {to}", from.strip_suffix(" s").filter(|_| to.ends_with(" s")).unwrap_or(&from))
     }
 
@@ -145,7 +146,7 @@ impl<'a> Axis<'a> {
         let record = |offset: i64| {
             let id = format!("{name}@{offset}");
             let timed = |it: &&JoinInput| {
-                let (word, time) = (word(it), seconds(it.timestamp));
+                let (word, time) = (word(it), exact_duration(it.timestamp));
                 let text = if word == time || cx.is_narrow() {
                     time
                 } else {
@@ -196,7 +197,7 @@ impl<'a> Axis<'a> {
                     </div>
                     if self.join.view.grace_ms > 0 {
                         <div class={classes!("sc-grace", cx.lit("grace"))} data-part="grace" style={self.place(time + window, self.closes_at(record))}>
-                            <small class={cx.is_narrow().then_some("hide")}>{ "Grace" }<br />{ seconds(self.join.view.grace_ms) }</small>
+                            <small class={cx.is_narrow().then_some("hide")}>{ "Grace" }<br />{ exact_duration(self.join.view.grace_ms) }</small>
                         </div>
                     }
                 }
@@ -209,7 +210,7 @@ impl<'a> Axis<'a> {
 
     /// Returns the CSS class, the outcome and its reason for a lane. `nearest` is the closest right record of its key.
     fn verdict(&self, record: &'a JoinInput, nearest: Option<&JoinInput>) -> (&'static str, &'static str, String) {
-        let apart = nearest.map(|it| seconds((it.timestamp - record.timestamp).abs()));
+        let apart = nearest.map(|it| exact_duration((it.timestamp - record.timestamp).abs()));
         let is_within = nearest.is_some_and(|it| (it.timestamp - record.timestamp).abs() <= self.join.view.window_ms);
         let has = |is_match: bool| self.results_of(record).any(|it| it.right.is_some() == is_match);
         let reason = match &apart {
@@ -229,7 +230,9 @@ impl<'a> Axis<'a> {
             }
             () if record.is_restored && !record.is_pending => ("", "Restored", "From the changelog".into()),
             () if self.is_closed(record) => ("sc-warning", "No match", reason),
-            () => ("sc-active", "Waiting", format!("Until stream time passes {}", seconds(self.closes_at(record)))),
+            () => {
+                ("sc-active", "Waiting", format!("Until stream time passes {}", exact_duration(self.closes_at(record))))
+            }
         }
     }
 
@@ -247,7 +250,7 @@ impl<'a> Axis<'a> {
             html! {
                 <li key={format!("{} {:?}", it.left_id, it.right_id)} data-part={format!("result:{}", it.key)}>
                     { chip.inline(Shape::Tile) }
-                    if !cx.is_narrow() { <small>{ when }<br />{ format!("at stream time {}", seconds(it.stream_time.unwrap_or(0))) }</small> }
+                    if !cx.is_narrow() { <small>{ when }<br />{ format!("at stream time {}", exact_duration(it.stream_time.unwrap_or(0))) }</small> }
                 </li>
             }
         };
