@@ -58,7 +58,7 @@ pub(crate) fn install_with(open: impl FnOnce() -> Lab + 'static) {
         bench(&run).map_err(|error| js_sys::Error::new(&error).into())
     });
     let replay = Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(|base64: String| {
-        lab::replay(&base64).map(|outcome| to_js(&outcome)).map_err(|error| js_sys::Error::new(&error).into())
+        backend::replay(&base64).map(|outcome| to_js(&outcome)).map_err(|error| js_sys::Error::new(&error).into())
     });
     put(&object, "view", view.into_js_value());
     put(&object, "events", events.into_js_value());

@@ -4,34 +4,34 @@
 mod bench;
 pub(crate) mod grading;
 mod live;
+mod replay;
 mod sim;
 mod worker;
 
+pub use bench::{Run, bench};
 use bytes::Bytes;
 use lab_common::id::EventId;
-use lab_runtime::{
-    machine::Time,
-    trace::Event,
-    view::{Action, ClusterView, TerminalCommand},
-};
-use lab_sim::{
-    goal::Evidence,
-    sim::{World, write},
-};
-
-pub use bench::{Run, bench};
 use lab_lessons::{
     Lesson, Template, Variables,
     quiz::{self, Question, QuestionError},
     stand_in,
+};
+use lab_runtime::{
+    machine::Time,
+    trace::Event,
+    view::{Action, ClusterView, TerminalCommand},
 };
 pub use lab_sim::sim::{
     Choice, Draft, Line, MEASURES, Measure, Scenario, Session,
     compare::{Comparison, Side},
     settings,
 };
-
+use lab_sim::{
+    goal::Evidence,
+    sim::{World, write},
+};
 pub use live::{Live, LiveState};
+pub use replay::replay;
 pub use sim::Sim;
 pub use worker::{RunningWorker, SeedResult, Task, work};
 

@@ -27,7 +27,6 @@ mod open;
 mod player;
 mod question;
 mod quiz;
-mod replay;
 mod requests;
 mod round;
 mod run_until;
@@ -59,7 +58,6 @@ pub use self::{
     hidden_fault::Fault,
     interview::{InterviewView, Place, StepScene},
     question::{Offered, QuestionDelay},
-    replay::replay,
     run_until::is_wait,
 };
 pub(crate) use self::{
