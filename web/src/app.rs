@@ -28,6 +28,7 @@ use crate::{
     },
     state::{
         context::{Handles, Marked},
+        driver,
         lab::{Lab, Notification, Snapshot},
         library, model,
         saved::{SavedProgress, run},
@@ -64,7 +65,7 @@ struct WithoutClusterProps {
 fn WithoutCluster(props: &WithoutClusterProps) -> Html {
     use_effect_with(props.address.clone(), |_| {
         Settings::load().apply();
-        bridge::install_with(|| Lab::open(SANDBOX).0);
+        bridge::install_with(|| driver::open(SANDBOX).0);
     });
     props.children.clone()
 }
@@ -285,7 +286,7 @@ fn use_cluster(
         use_memo((), move |()| {
             let unreadable = SavedProgress::set_aside_unreadable();
             let (address, release) = split_release(&address);
-            let (lab, error) = Lab::open(&address);
+            let (lab, error) = driver::open(&address);
             let other_release = release.and_then(release_notice);
             let messages: Vec<String> = error.into_iter().chain(unreadable).collect();
             if !messages.is_empty() {
@@ -294,7 +295,7 @@ fn use_cluster(
                     .set(Some(Notification { suggestion: suggestion(&address), ..Notification::problem(text) }));
             } else if let Some(text) = other_release {
                 notification.set(Some(Notification::plain(text)));
-            } else if let Some(replaced) = lab.replaced_run() {
+            } else if let Some(replaced) = driver::replaced_run(&lab) {
                 notification.set(Some(replaced));
             }
             lab

@@ -16,6 +16,7 @@ use crate::{
     },
     state::{
         context::{Handles, Marked},
+        driver,
         embedding::{Content, Embedding},
         lab::{Lab, Notification, Span},
         library,
@@ -55,7 +56,7 @@ fn Opening(OpeningProps { embedding }: &OpeningProps) -> Html {
         let opened = opened.clone();
         spawn_local(async move {
             library::fetch(library::missing(&embedding.fragment_in_application())).await;
-            opened.set(Some(Lab::embedded(&embedding.content)));
+            opened.set(Some(Lab::embedded(&driver::ctx(), &embedding.content)));
         });
     });
     match &*opened {

@@ -46,6 +46,22 @@ const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
         allowed: |file| file.starts_with("web/src/state/backend") || file == "web/src/state/words.rs",
     },
     ForbiddenWords {
+        invariant: "the page's controller must reach the browser only through io.rs",
+        dir: "web/src/state/lab",
+        words: &[
+            "web_sys",
+            "js_sys",
+            "gloo",
+            "wasm_bindgen",
+            "Storage::",
+            "::load()",
+            "less_motion",
+            "luck",
+            "library",
+        ],
+        allowed: |_| false,
+    },
+    ForbiddenWords {
         invariant: "the driver must not depend on Kafka's protocol beyond the length prefix",
         dir: "native/src/base/driver",
         words: &["lab_protocol", "ApiKey", "Produce", "Fetch", "record batch"],

@@ -222,7 +222,7 @@ pub(crate) fn encode(text: &str) -> String {
 }
 
 fn decode(text: &str) -> String {
-    js_sys::decode_uri_component(text).map_or_else(|_| text.to_owned(), String::from)
+    percent_encoding::percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), String::from)
 }
 
 /// Opens the page with the URL fragment `address`.

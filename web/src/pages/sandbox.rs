@@ -22,6 +22,7 @@ use crate::{
     },
     state::{
         context::{use_choose, use_lab},
+        driver,
         lab::Snapshot,
         ui::{Ui, UiAction},
     },
@@ -48,7 +49,7 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
     let is_phone = use_is_phone();
     let lab = use_lab();
     let is_ready = !snapshot.playing && !snapshot.view.nodes.is_empty();
-    use_effect_with(is_ready, move |is_ready| is_ready.then(|| lab.quiz_me_if_wanted()).unwrap_or_default());
+    use_effect_with(is_ready, move |is_ready| is_ready.then(|| driver::quiz_me_if_wanted(&lab)).unwrap_or_default());
 
     // A question may be about any part of the map.
     let question = snapshot.quiz.clone().map(|quiz| html! { <ClusterQuestion snapshot={snapshot.clone()} {quiz} /> });

@@ -4,6 +4,7 @@ pub(crate) mod backend;
 pub(crate) mod browse;
 pub(crate) mod challenge;
 pub(crate) mod context;
+pub(crate) mod driver;
 pub(crate) mod embedding;
 pub(crate) mod history;
 pub(crate) mod lab;

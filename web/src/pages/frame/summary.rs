@@ -18,6 +18,7 @@ use crate::{
     state::{
         challenge,
         context::use_lab,
+        driver,
         lab::{CourseView, DirectedView, Lab},
     },
     views::{
@@ -51,7 +52,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     let (has_exercise, can_go_live) = (exercise::of(&lesson.name).is_some(), lesson.native && !lab.is_live());
     let quiz_me = Callback::from({
         let lab = lab.clone();
-        move |_| lab.quiz_me_afterwards()
+        move |_| driver::quiz_me_afterwards(&lab)
     });
     let notes = html! {
         <>

@@ -8,6 +8,8 @@ use crate::{
     base::hooks::use_heading,
     state::{
         context::use_lab,
+        driver,
+        lab::InterviewKind,
         library::Loading,
         saved::{Readiness, SavedProgress, use_saved_progress},
     },
@@ -32,7 +34,7 @@ pub(super) fn Report(ViewProps { interview }: &ViewProps) -> Html {
         let report = loading.setter().to_callback();
         let modules = weakest.iter().map(|topic| topic.name.into()).collect();
         let options = InterviewOptions { level: attempt.level.clone(), modules, ..InterviewOptions::default() };
-        move |_| lab.begin_practice(options.clone(), report.clone())
+        move |_| driver::begin_interview(&lab, InterviewKind::Practice, options.clone(), report.clone())
     };
     html! {
         <div class="rd-page">

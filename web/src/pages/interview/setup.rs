@@ -15,6 +15,8 @@ use crate::{
     base::hooks::use_heading,
     state::{
         context::use_lab,
+        driver,
+        lab::InterviewKind,
         library::Loading,
         saved::{Readiness, SavedProgress, Standing, Topic, use_saved_progress},
     },
@@ -41,7 +43,8 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
         let report = loading.setter().to_callback();
         move |event: SubmitEvent| {
             event.prevent_default();
-            lab.begin_interview((*options).clone(), has_clock, report.clone());
+            let kind = if has_clock { InterviewKind::Timed } else { InterviewKind::Untimed };
+            driver::begin_interview(&lab, kind, (*options).clone(), report.clone());
         }
     };
     let is_busy = matches!(*loading, Loading::Files { .. });

@@ -6,7 +6,7 @@ use yew::prelude::*;
 use crate::{
     state::{
         context::{use_choose, use_lab},
-        lab::Lab,
+        driver,
         ui::{Dialog, UiAction},
     },
     views::widgets::menu::{Menu, MenuItem},
@@ -38,7 +38,7 @@ pub(super) fn Presets(PresetsProps { is_folded }: &PresetsProps) -> Html {
             if gloo::utils::window().location().hash() == Ok(preset.address()) {
                 choose.dispatch(UiAction::Dialog(Some(Dialog::Reset)));
             } else {
-                Lab::play_when_opened(preset);
+                driver::play_when_opened(preset);
             }
         };
         html! {

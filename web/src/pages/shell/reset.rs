@@ -2,7 +2,10 @@
 
 use yew::prelude::*;
 
-use crate::{base::route::SANDBOX, state::context::use_lab};
+use crate::{
+    base::route::SANDBOX,
+    state::{context::use_lab, driver},
+};
 
 #[component]
 pub(super) fn ResetForm() -> Html {
@@ -10,7 +13,7 @@ pub(super) fn ResetForm() -> Html {
     let own = lab.workspace().address.clone().filter(|address| address != SANDBOX);
     let restart = |address: String| {
         let lab = lab.clone();
-        Callback::from(move |_: MouseEvent| lab.restart_at(&address))
+        Callback::from(move |_: MouseEvent| driver::restart_at(&lab, &address))
     };
     html! {
         <div class="sb-form">

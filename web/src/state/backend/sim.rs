@@ -18,7 +18,6 @@ use lab_sim::{
 };
 
 use super::{Branch, Step};
-use crate::base::luck;
 
 /// The maximum simulated time, in milliseconds, to search for the next event when the user steps forward.
 const LOOK_AHEAD_MS: u64 = 30_000;
@@ -72,9 +71,7 @@ impl Sim {
     }
 
     /// Opens a lesson's cluster at the lesson's start time.
-    pub fn lesson(lesson: &Lesson) -> Result<Self, String> {
-        // An incident gets a random seed so that it cannot be memorized.
-        let seed = if lesson.boss { luck::seed() } else { lesson.seed };
+    pub fn lesson(lesson: &Lesson, seed: u64) -> Result<Self, String> {
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
@@ -95,7 +92,7 @@ impl Sim {
 
     /// Simulates `lesson` up to the start of `step`. Also returns the cluster's state at the start of the lesson.
     pub(crate) fn before_step(lesson: &Lesson, step: &str) -> Result<(Self, ClusterView), String> {
-        Ok((Self::session(&lesson.session_before(step)?)?, Self::lesson(lesson)?.view()))
+        Ok((Self::session(&lesson.session_before(step)?)?, Self::lesson(lesson, lesson.seed)?.view()))
     }
 
     /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position.

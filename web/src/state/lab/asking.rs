@@ -3,7 +3,6 @@
 //! Its sources differ only in how they pose it and in what plays its outcome: `question.rs` (lessons and interviews),
 //! `directed/prediction.rs`, `quiz.rs` and `hidden_fault.rs`.
 
-use gloo::timers::callback::Timeout;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{
     Kind,
@@ -12,16 +11,18 @@ use lab_lessons::{
 };
 
 use super::{
-    Lab, Mode, State,
+    Ctx, Effect, Lab, Mode, State, Wakeup,
     demonstration::Watch,
     draft::{Draft, typed_key},
     question::{HistoryPoint, QuestionDelay, subject_application, subject_group},
 };
 use crate::state::{
     backend::{Backend, StandInNote},
-    saved::{Answer, HIDDEN_FAULT, Origin, SavedProgress, Scoring},
-    typed,
+    saved::{Answer, HIDDEN_FAULT, Origin, Scoring, Update},
 };
+
+/// The time in which the page renders a verdict, before the search for its cause blocks it.
+const VERDICT_MS: u32 = 100;
 
 /// The question on screen and the learner's answer so far.
 #[derive(Clone, PartialEq)]
@@ -70,10 +71,10 @@ pub(crate) enum Phase {
 
 impl ActiveQuestion {
     /// Poses `question`, under the name that `note` has for it.
-    pub(super) fn pose(backend: &Backend, question: Result<Question, QuestionDelay>, note: Answer) -> Self {
+    pub(super) fn pose(ctx: &Ctx, backend: &Backend, question: Result<Question, QuestionDelay>, note: Answer) -> Self {
         Self {
             name: note.quiz.clone(),
-            draft: question.as_ref().map(Draft::new).unwrap_or_default(),
+            draft: question.as_ref().map(|it| Draft::new(ctx, it)).unwrap_or_default(),
             target: question.as_ref().is_ok_and(|it| it.kind == Kind::Stage).then_some(Target::Node),
             question,
             phase: Phase::Open,
@@ -92,12 +93,12 @@ impl ActiveQuestion {
     }
 
     /// Poses a question of the bank.
-    pub(super) fn generated(backend: &Backend, posed: PosedQuestion, origin: Option<Origin>) -> Self {
+    pub(super) fn generated(ctx: &Ctx, backend: &Backend, posed: PosedQuestion, origin: Option<Origin>) -> Self {
         let PosedQuestion { question, about, target, lesson, .. } = posed;
         let note = Answer { taught_in: lesson, origin, ..blank_note(cluster_quiz::NAME, &question) };
         let group = subject_group(backend, &question.stem);
         let application = subject_application(backend, &question.stem);
-        Self { about, group, application, target, is_generated: true, ..Self::pose(backend, Ok(question), note) }
+        Self { about, group, application, target, is_generated: true, ..Self::pose(ctx, backend, Ok(question), note) }
     }
 
     pub(crate) fn is_open(&self) -> bool {
@@ -132,24 +133,24 @@ impl ActiveQuestion {
         self.draft.reply(question.kind).is_some_and(|reply| question.is_right(&reply))
     }
 
-    fn edit(&mut self, edit: &dyn Fn(&mut Draft)) {
+    fn edit(&mut self, ctx: &Ctx, edit: &dyn Fn(&mut Draft)) {
         let (Ok(question), Phase::Open) = (&self.question, self.phase) else { return };
         edit(&mut self.draft);
-        typed::save(&typed_key(question), &self.draft.typed);
+        ctx.emit(Effect::SaveTyped { question: typed_key(question), text: self.draft.typed.clone() });
     }
 
     /// Makes the answer final, and returns it as text. Returns `None` if it is incomplete, was final already, or leaves
     /// the learner a second try.
-    fn lock_in(&mut self) -> Option<String> {
+    fn lock_in(&mut self, ctx: &Ctx) -> Option<String> {
         let question = self.question.as_ref().ok().filter(|_| self.is_open())?;
         let given = self.draft.text(question)?;
-        typed::save(&typed_key(question), "");
-        self.grade();
+        ctx.emit(Effect::SaveTyped { question: typed_key(question), text: String::new() });
+        self.grade(ctx);
 
         if self.is_hidden_fault() && !self.is_right() && self.miss.is_none() {
             // The review counts the first try, as for any other question.
             self.miss = self.choice().cloned();
-            self.record();
+            self.record(ctx);
             // Otherwise a double click would spend the second try on the same answer.
             self.draft.chosen.clear();
             return None;
@@ -159,16 +160,16 @@ impl ActiveQuestion {
     }
 
     /// Gives the verdict by what a real cluster did. `question` has the same options, with the one that happened as right.
-    pub(super) fn decide(&mut self, question: Question) {
+    pub(super) fn decide(&mut self, ctx: &Ctx, question: Question) {
         self.question = Ok(question);
         self.phase = Phase::Judged;
-        self.grade();
+        self.grade(ctx);
     }
 
-    fn grade(&mut self) {
+    fn grade(&mut self, ctx: &Ctx) {
         let is_right = self.is_right();
         let (Some(note), Ok(question)) = (&mut self.note, &self.question) else { return };
-        note.at_ms = js_sys::Date::now();
+        note.at_ms = ctx.unix_ms();
         note.right = is_right;
         note.sure = is_right;
         note.stem.clone_from(&question.stem);
@@ -179,10 +180,13 @@ impl ActiveQuestion {
 
     /// Adds the answer to the review, once. Call it as soon as the key is final, so that leaving before the verdict
     /// does not erase a mistake.
-    pub(super) fn record(&mut self) {
+    pub(super) fn record(&mut self, ctx: &Ctx) {
         let has_key = self.question.as_ref().is_ok_and(|it| it.options.iter().any(|option| option.right));
-        if has_key && self.is_answered() {
-            self.note.take().into_iter().for_each(SavedProgress::answered);
+        if has_key
+            && self.is_answered()
+            && let Some(note) = self.note.take()
+        {
+            ctx.save(Update::Answer(Box::new(note)));
         }
     }
 }
@@ -211,7 +215,8 @@ impl State {
         if self.mode.interview().is_some_and(|interview| !interview.may_lock()) {
             return Ok(());
         }
-        let Some(given) = self.question_mut().and_then(ActiveQuestion::lock_in) else { return Ok(()) };
+        let ctx = self.ctx.clone();
+        let Some(given) = self.question_mut().and_then(|active| active.lock_in(&ctx)) else { return Ok(()) };
 
         if self.mode.quiz().is_some() { self.play_quiz_answer() } else { self.play_lesson_answer(given) }
     }
@@ -220,7 +225,8 @@ impl State {
 impl Lab {
     /// Applies `edit` to the answer to the question on screen, unless that is locked in.
     pub(crate) fn draft(&self, edit: &dyn Fn(&mut Draft)) {
-        self.change(|state| state.question_mut().map(|active| active.edit(edit)));
+        let ctx = self.ctx();
+        self.change(|state| state.question_mut().map(|active| active.edit(&ctx, edit)));
     }
 
     /// Submits the answer. Its outcome then plays before the verdict is shown.
@@ -230,12 +236,11 @@ impl Lab {
 
         // Finding the event that decided the answer takes a moment, so render the verdict first.
         if self.read(|state| state.course.as_ref().is_some_and(|course| course.active.is_some())) {
-            let lab = self.clone();
-            Timeout::new(100, move || lab.find_cause()).forget();
+            self.emit(Effect::SetTimer { after_ms: VERDICT_MS, then: Wakeup::FindCause });
         }
     }
 
-    fn find_cause(&self) {
+    pub(super) fn find_cause(&self) {
         self.change(|state| state.course.iter_mut().for_each(|course| course.find_cause(&state.backend)));
     }
 }

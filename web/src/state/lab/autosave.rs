@@ -2,8 +2,8 @@
 
 use lab_runtime::machine::Time;
 
-use super::time::Playback;
-use crate::state::{backend::Backend, saved::run};
+use super::{Ctx, Effect, time::Playback};
+use crate::state::backend::Backend;
 
 /// During playback, the minimum simulated time between two saves.
 const INTERVAL_MS: u64 = 1000;
@@ -23,7 +23,7 @@ impl Autosave {
 
     /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. During playback, saves
     /// at most once per `INTERVAL_MS`. Does nothing outside the Sandbox, for example in a lesson.
-    pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
+    pub fn save(&mut self, ctx: &Ctx, backend: &Backend, playback: &Playback, is_sandbox: bool) {
         let now = backend.now();
         if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {
             return;
@@ -35,7 +35,7 @@ impl Autosave {
         self.checked_at = now;
         let Some(session) = backend.session().filter(|_| is_sandbox) else { return };
         if self.session != session {
-            run::save(&self.address, &session, backend.head());
+            ctx.emit(Effect::SaveRun { address: self.address.clone(), session: session.clone(), head: backend.head() });
             self.session = session;
         }
     }

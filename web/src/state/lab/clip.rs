@@ -4,12 +4,11 @@ use lab_common::id::TopicPartition;
 use lab_lessons::{Lesson, step};
 use lab_runtime::{machine::Time, trace::EventKind};
 
-use super::{Lab, State, course::Course, run_until::RunTarget};
+use super::{Ctx, Lab, State, course::Course, run_until::RunTarget};
 use crate::state::{
     backend::{Backend, Session, Sim},
     embedding::{Clip, Content},
     saved::SavedPosition,
-    settings::less_motion,
 };
 
 /// How long before the first action a session's clip begins, unless its address names the time.
@@ -42,20 +41,20 @@ impl State {
 
 impl Lab {
     /// Opens `content`, and plays it unless the reader prefers less motion. An error is a sentence for the reader.
-    pub(crate) fn embedded(content: &Content) -> Result<(Self, Span), String> {
+    pub(crate) fn embedded(ctx: &Ctx, content: &Content) -> Result<(Self, Span), String> {
         match content {
             Content::Step { lesson, step } => {
-                let opened =
-                    lab_lessons::lesson(&format!("{lesson:.40}")).and_then(|it| Self::of_step(it, step.as_deref()));
+                let opened = lab_lessons::lesson(&format!("{lesson:.40}"))
+                    .and_then(|it| Self::of_step(ctx, it, step.as_deref()));
                 opened.map_err(|why| format!("This lesson cannot be opened: {why}."))
             }
             Content::Session(clip) => {
-                Self::of_clip(clip).map_err(|why| format!("This session cannot be opened: {why}."))
+                Self::of_clip(ctx, clip).map_err(|why| format!("This session cannot be opened: {why}."))
             }
         }
     }
 
-    fn of_step(lesson: Lesson, name: Option<&str>) -> Result<(Self, Span), String> {
+    fn of_step(ctx: &Ctx, lesson: Lesson, name: Option<&str>) -> Result<(Self, Span), String> {
         let index = name.map_or(Some(0), |name| lesson.steps.iter().position(|step| step.name == name));
         let index = index.ok_or_else(|| format!("it has no step \"{:.40}\"", name.unwrap_or_default()))?;
         let step_name = lesson.steps[index].name.clone();
@@ -64,13 +63,13 @@ impl Lab {
             let (sim, _) = Sim::before_step(&lesson, &step_name)?;
             let backend = Backend::Sim(Box::new(sim));
             let span = (backend.now(), backend.now().plus_ms(AFTERMATH_MS));
-            return Ok((Self::with_course(Course::new(lesson, &backend), backend).ending_at(span.1, true), span));
+            return Ok((Self::with_course(Course::new(ctx, lesson, &backend), backend).ending_at(span.1, true), span));
         }
         let (course, backend) = if step::pictured_step(&lesson, index) == index {
-            let (backend, course) = Course::playing(lesson, index)?;
+            let (backend, course) = Course::playing(ctx, lesson, index)?;
             (course, backend)
         } else {
-            Course::of_directed(lesson, SavedPosition { step_name: Some(step_name), ..SavedPosition::default() })?
+            Course::of_directed(ctx, lesson, SavedPosition { step_name: Some(step_name), ..SavedPosition::default() })?
         };
         let span = course.span().ok_or("the step has no picture")?;
         let is_over = backend.now() >= span.1;
@@ -79,7 +78,7 @@ impl Lab {
         Ok((lab, span))
     }
 
-    fn of_clip(clip: &Clip) -> Result<(Self, Span), String> {
+    fn of_clip(ctx: &Ctx, clip: &Clip) -> Result<(Self, Span), String> {
         let sim = Sim::from_link(&clip.link)?;
         let link = clip.link.split('&').next().unwrap_or_default();
         let (usual_start, usual_end) = usual_span(&Session::from_link(link).map_err(|error| error.to_string())?);
@@ -89,7 +88,7 @@ impl Lab {
         if end <= start {
             return Err("`until` must be later than `from`".into());
         }
-        let lab = Self::new(Backend::Sim(Box::new(sim)));
+        let lab = Self::new(ctx, Backend::Sim(Box::new(sim)));
         let is_reached = lab.read(|state| start <= state.backend.head());
         if let Some(partition) = clip.partition.as_ref().filter(|_| clip.scene.is_none()) {
             lab.0.state.borrow_mut().limit_motion(partition, (start, end));
@@ -104,7 +103,7 @@ impl Lab {
         self.change(|state| {
             state.playback.end_at(end);
             if plays {
-                state.playback.set_playing(!less_motion());
+                state.playback.set_playing(state.ctx.has_motion());
             }
         });
         self

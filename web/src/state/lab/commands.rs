@@ -116,7 +116,7 @@ impl Lab {
     pub(super) fn fast_forward(&self, most_ms: f64) -> bool {
         let has_target = self.read(|state| state.playback.is_fast_forwarding());
         if has_target {
-            self.try_change(|state| state.playback.fast_forward(&mut state.backend, most_ms));
+            self.try_change(|state| state.playback.fast_forward(&state.ctx, &mut state.backend, most_ms));
         }
         has_target
     }

@@ -11,6 +11,7 @@ use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Learner, ProcessingAnomaly};
 
 use super::{
+    Ctx,
     asking::{ActiveQuestion, Phase},
     demonstration::Demonstration,
     directed::{DirectedView, StepPlayer},
@@ -21,11 +22,12 @@ use super::{
 use crate::state::{
     backend::{Backend, Session, Sim},
     path,
-    saved::{LessonProgress, SavedPosition, SavedProgress},
+    saved::{LessonProgress, SavedPosition, Update},
 };
 
 /// A lesson and the learner's progress in it. Its steps are run in `steps.rs`, and its questions in `question.rs`.
 pub struct Course {
+    pub(super) ctx: Ctx,
     pub(super) lesson: Rc<Lesson>,
     pub(super) progress: Progress,
     /// The quiz question on screen with the learner's answer so far, if there is one.
@@ -103,17 +105,17 @@ pub struct CourseView {
 }
 
 impl Course {
-    pub fn new(lesson: Lesson, backend: &Backend) -> Self {
+    pub fn new(ctx: &Ctx, lesson: Lesson, backend: &Backend) -> Self {
         let start =
             SavedPosition { step_name: lesson.steps.first().map(|step| step.name.clone()), ..SavedPosition::default() };
-        Self::resume(lesson, backend, backend.view(), start)
+        Self::resume(ctx, lesson, backend, backend.view(), start)
     }
 
     /// Resumes `lesson` where the learner left off. `left` is the saved position, `backend` is the cluster at that
     /// position, and `begin` is the cluster's state at the start of the lesson.
-    pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: SavedPosition) -> Self {
+    pub fn resume(ctx: &Ctx, lesson: Lesson, backend: &Backend, begin: ClusterView, left: SavedPosition) -> Self {
         let progress = Progress::begin(&lesson, &begin);
-        let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
+        let mut course = Self::about(ctx, Rc::new(lesson), progress, begin, backend);
         course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
@@ -142,13 +144,14 @@ impl Course {
 
     /// Opens a directed `lesson` in the simulator, at the step of the position `left`. The steps decide the cluster's
     /// state, so this works for a position that any release has saved.
-    pub(super) fn of_directed(lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
+    pub(super) fn of_directed(ctx: &Ctx, lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
         let mut step_player = StepPlayer::default();
         step_player.stored_tries.clone_from(&left.tries);
         step::runs_up_to(&lesson, 0, &mut step_player.runs)?;
         let first = step_player.runs.first().ok_or("its first step has no picture")?.clone();
         let mut backend = Backend::Sim(Box::new(Sim::beginning_with(&first.premise.world, &first.premise.world)));
-        let mut course = Self::about(Rc::new(lesson), first.premise.progress.clone(), (*first.begin).clone(), &backend);
+        let mut course =
+            Self::about(ctx, Rc::new(lesson), first.premise.progress.clone(), (*first.begin).clone(), &backend);
         course.step_player = Some(step_player);
         course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
@@ -162,8 +165,8 @@ impl Course {
     }
 
     /// Like [`Self::of_directed`], but the saved position stays until the learner moves to another step.
-    pub(super) fn reviewing(lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
-        let (course, backend) = Self::of_directed(lesson, left)?;
+    pub(super) fn reviewing(ctx: &Ctx, lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
+        let (course, backend) = Self::of_directed(ctx, lesson, left)?;
         Ok((Self { remembered: None, is_review: true, ..course }, backend))
     }
 
@@ -179,9 +182,16 @@ impl Course {
         self.branch = 0;
     }
 
-    pub(super) fn about(lesson: Rc<Lesson>, progress: Progress, begin: ClusterView, backend: &Backend) -> Self {
+    pub(super) fn about(
+        ctx: &Ctx,
+        lesson: Rc<Lesson>,
+        progress: Progress,
+        begin: ClusterView,
+        backend: &Backend,
+    ) -> Self {
         Self {
-            familiar_terms: path::familiar_terms(&SavedProgress::load(), &lesson.name).into(),
+            ctx: ctx.clone(),
+            familiar_terms: path::familiar_terms(&ctx.saved(), &lesson.name).into(),
             lesson,
             progress,
             active: None,
@@ -236,19 +246,25 @@ impl Course {
             at_ms: self.left.at_ms,
         };
         if left != self.left {
-            left.store();
+            self.ctx.save(Update::Position(Box::new(SavedPosition { at_ms: self.ctx.unix_ms(), ..left.clone() })));
             self.left = left;
         }
     }
 
     /// Creates a `Course` that asks a single question, `item`, from `lesson`, and saves no progress. Used for job
     /// interview practice.
-    pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, item: &Item) -> Result<Self, String> {
-        let mut course = Self::about(lesson, progress, backend.view(), backend);
+    pub fn asking(
+        ctx: &Ctx,
+        lesson: Rc<Lesson>,
+        progress: Progress,
+        backend: &Backend,
+        item: &Item,
+    ) -> Result<Self, String> {
+        let mut course = Self::about(ctx, lesson, progress, backend.view(), backend);
         match backend.world().filter(|_| item.lesson == cluster_quiz::NAME) {
             Some(world) => {
                 let posed = cluster_quiz::pose_item(&course.lesson, item, world)?;
-                course.active = Some(ActiveQuestion::generated(backend, posed, None));
+                course.active = Some(ActiveQuestion::generated(ctx, backend, posed, None));
             }
             None => _ = course.ask_by_name(backend, &item.quiz),
         }
@@ -257,9 +273,9 @@ impl Course {
 
     /// Creates a `Course` that performs the step with index `step`, and saves no progress. `backend` is the cluster at
     /// the start of that step, and `begin` its state at the start of the lesson.
-    pub(super) fn performing(lesson: Lesson, backend: &Backend, begin: ClusterView, step: usize) -> Self {
+    pub(super) fn performing(ctx: &Ctx, lesson: Lesson, backend: &Backend, begin: ClusterView, step: usize) -> Self {
         let progress = Progress::begin(&lesson, &begin);
-        let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
+        let mut course = Self::about(ctx, Rc::new(lesson), progress, begin, backend);
         (course.progress.step, course.stepper) = (step, Stepper::resume(step, Some(backend.now())));
         course.observe_own_run(backend, &backend.view());
         course.start_step(backend.now(), |_| true);
@@ -330,7 +346,7 @@ impl Course {
         let taken = LessonProgress { step: self.progress.step, passed, is_only_solved: passed && self.lesson.boss };
         if self.remembered != Some(taken) {
             self.remembered = Some(taken);
-            SavedProgress::lesson(&self.lesson.name, taken);
+            self.ctx.save(Update::Lesson { name: self.lesson.name.clone(), progress: taken });
         }
     }
 
@@ -466,7 +482,7 @@ impl PendingLesson {
 
     /// Starts and returns the pending lesson if the live cluster has the topics and clients that the lesson needs.
     /// Returns `None` if the cluster is not ready or no lesson is pending, and an error if the lesson's setup failed.
-    pub fn try_begin(&mut self, backend: &Backend) -> Result<Option<Course>, String> {
+    pub fn try_begin(&mut self, ctx: &Ctx, backend: &Backend) -> Result<Option<Course>, String> {
         let Backend::Live(live) = backend else { return Ok(None) };
         let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };
         let Some(lesson) = self.0.take() else { return Ok(None) };
@@ -477,7 +493,7 @@ impl PendingLesson {
             self.0 = Some(lesson);
             return Ok(None);
         }
-        Ok(Some(Course::new(lesson, backend)))
+        Ok(Some(Course::new(ctx, lesson, backend)))
     }
 }
 

@@ -81,7 +81,7 @@ impl State {
         let mut left_ms = elapsed_ms;
         while left_ms > 0.0 && !waiting.has_come {
             let seen = self.backend.event_count();
-            self.timeline.player.advance(&mut self.backend, step_ms, speed, &|_| false);
+            self.timeline.player.advance(&self.ctx, &mut self.backend, step_ms, speed, &|_| false);
             left_ms -= step_ms;
 
             // Views are costly, and background events lead to no moment.

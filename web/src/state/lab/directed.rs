@@ -20,7 +20,7 @@ use lab_sim::goal::Value;
 pub(crate) use self::tries::Try;
 use self::{live::LiveEnding, playing::Position, tries::FreeStep};
 use super::{
-    ActiveQuestion, Lab, State,
+    ActiveQuestion, Ctx, Lab, State,
     course::{Course, current},
     steps::StepPhase,
 };
@@ -92,7 +92,7 @@ pub(crate) struct DirectedView {
 impl Course {
     /// Creates a course that only plays the step with the index `step`, and saves no progress. A free step plays its
     /// solution.
-    pub(super) fn playing(lesson: Lesson, step: usize) -> Result<(Backend, Self), String> {
+    pub(super) fn playing(ctx: &Ctx, lesson: Lesson, step: usize) -> Result<(Backend, Self), String> {
         let mut step_player = StepPlayer::default();
         let run = match step::of(&lesson.steps[step]).and_then(|spec| spec.play.as_ref()) {
             Some(play) => {
@@ -105,7 +105,8 @@ impl Course {
             }
         };
         let mut backend = Backend::Sim(Box::new(Sim::beginning_with(&run.premise.world, &run.premise.world)));
-        let mut course = Self::about(Rc::new(lesson), run.premise.progress.clone(), (*run.begin).clone(), &backend);
+        let mut course =
+            Self::about(ctx, Rc::new(lesson), run.premise.progress.clone(), (*run.begin).clone(), &backend);
         course.step_player = Some(step_player);
         // A step without a condition is complete from its start, which must not pause its run.
         if course.kind() != Some(&StepKind::Observe) {
@@ -144,7 +145,7 @@ impl Course {
     pub(super) fn direct(&mut self, backend: &mut Backend, left_at: Option<Time>) -> Result<(), String> {
         let step = self.progress.step;
         let lesson = self.lesson.clone();
-        self.step_player.iter_mut().for_each(StepPlayer::close_prediction);
+        self.step_player.iter_mut().for_each(|it| it.close_prediction(&self.ctx));
         let (Some(step_player), Some(spec)) = (&mut self.step_player, step::of(&lesson.steps[step])) else {
             return Ok(());
         };

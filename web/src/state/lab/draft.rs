@@ -2,7 +2,7 @@
 
 use lab_lessons::{Kind, Reply, quiz::Question};
 
-use crate::state::typed;
+use super::Ctx;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Draft {
@@ -18,9 +18,9 @@ pub struct Draft {
 impl Draft {
     /// Begins an answer to `question`, with any text that was typed before a reload. For an ordering question, it starts
     /// with the options in their listed order.
-    pub(super) fn new(question: &Question) -> Self {
+    pub(super) fn new(ctx: &Ctx, question: &Question) -> Self {
         let chosen = if question.kind == Kind::Order { (0..question.options.len()).collect() } else { Vec::new() };
-        Self { chosen, typed: typed::load(&typed_key(question)), is_submitted: false }
+        Self { chosen, typed: ctx.typed(&typed_key(question)), is_submitted: false }
     }
 
     /// Returns the learner's input as an answer to a question of the given `kind`, or `None` if the input is

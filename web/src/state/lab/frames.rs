@@ -55,7 +55,7 @@ impl Lab {
 
         let result = self.0.state.borrow_mut().advance(elapsed_ms);
         self.end_wait_if_due();
-        let frame = self.read(|state| state.timeline.player.playhead.frame());
+        let frame = self.read(State::frame);
         if self.read(|state| state.is_animated() && state.redraws.fits_snapshot(&frame)) {
             self.0.state.borrow_mut().redraws.latest = Some(Rc::new(frame));
             let redraw = self.0.listeners.motion.borrow().clone();
@@ -78,6 +78,11 @@ impl Lab {
 }
 
 impl State {
+    /// Returns the motion at the playhead.
+    pub(super) fn frame(&self) -> Frame {
+        self.timeline.player.playhead.frame(self.ctx.has_motion())
+    }
+
     fn is_real(&self) -> bool {
         self.backend.seed().is_none()
     }
@@ -114,7 +119,7 @@ impl State {
         let frame = match course.and_then(|course| course.directed.as_ref()).filter(|_| follows_step_run) {
             Some(step) => step.position.frame.clone(),
             None if self.is_real() && !self.is_delayed() => Rc::default(),
-            None => Rc::new(self.timeline.player.playhead.frame()),
+            None => Rc::new(self.frame()),
         };
 
         let replicas = model::brokers(view).flat_map(|(_, broker)| &broker.replicas);
@@ -182,7 +187,7 @@ impl State {
             self.play_until_moment(elapsed_ms);
         } else {
             let is_hidden = |event: &Event| self.mode.secret().is_some_and(|hidden_fault| hidden_fault.hides(event));
-            self.timeline.player.advance(&mut self.backend, elapsed_ms, self.playback.speed(), &is_hidden);
+            self.timeline.player.advance(&self.ctx, &mut self.backend, elapsed_ms, self.playback.speed(), &is_hidden);
         }
         self.playback.follow_end(&mut self.backend);
         if self.mode.what_if().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {

@@ -15,10 +15,11 @@ use lab_lessons::{
     step,
 };
 
-use super::{ActiveQuestion, DirectedView, course::Course};
+pub(crate) use self::selection::InterviewKind;
+use super::{ActiveQuestion, Ctx, DirectedView, course::Course};
 use crate::state::{
     backend::{Backend, Sim},
-    saved::{Answer, InterviewAttempt, Origin, Outcome, SavedProgress, Scoring},
+    saved::{Answer, InterviewAttempt, Origin, Outcome, Scoring, Update},
 };
 
 #[derive(Default)]
@@ -98,15 +99,15 @@ pub enum Place {
 impl Interview {
     /// Restores the learner's practice job interview, unfinished or finished, from the browser's storage. If none is
     /// stored, returns the initial state, which shows the form for setting one up.
-    pub fn load() -> Self {
-        let Some(mut attempt) = SavedProgress::load().attempt else { return Self::default() };
+    pub fn load(ctx: &Ctx) -> Self {
+        let Some(mut attempt) = ctx.saved().attempt else { return Self::default() };
         attempt.upgrade();
         attempt.renew_merged_rounds();
         // A computed question cannot be answered twice.
         let is_answered = attempt.item().is_some() && attempt.outcome().is_some();
         let mut interview = Self { attempt, is_kept: true, ..Self::default() };
         if is_answered {
-            interview.advance(None, true);
+            interview.advance(ctx, None, true);
         }
         interview
     }
@@ -156,20 +157,20 @@ impl Interview {
     /// Saves the practice interview and prepares its current question. Returns the simulated cluster that the question
     /// is about, and the lesson state that holds the question. Returns `None` for an open-ended question other than a
     /// follow-up, after the last question, or on failure.
-    pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
+    pub fn open_turn(&mut self, ctx: &Ctx) -> Option<(Backend, Course)> {
         self.sure = None;
         self.error = None;
         self.offered = self.cluster_question();
-        self.save();
+        self.save(ctx);
         if self.performs_step() {
-            return self.open_step();
+            return self.open_step(ctx);
         }
-        let opened = open_item(self.attempt.item()?).or_else(|why| self.open_replacement().ok_or(why));
+        let opened = open_item(ctx, self.attempt.item()?).or_else(|why| self.open_replacement(ctx).ok_or(why));
         opened.map_err(|why| self.error = Some(why)).ok()
     }
 
     /// Replaces the current question of a chain, which an earlier release may have stored, with one that can be posed.
-    fn open_replacement(&mut self) -> Option<(Backend, Course)> {
+    fn open_replacement(&mut self, ctx: &Ctx) -> Option<(Backend, Course)> {
         // A review selects its own substitute, and says so.
         if self.review.is_some() {
             return None;
@@ -177,10 +178,10 @@ impl Interview {
 
         let Turn::Computed(round) = self.attempt.rounds.get_mut(self.attempt.at)? else { return None };
         let item = cluster_quiz::replacement(&lab_lessons::lesson(cluster_quiz::NAME).ok()?, &round.first)?;
-        let opened = open_item(&item).ok()?;
+        let opened = open_item(ctx, &item).ok()?;
 
         round.first = item;
-        self.save();
+        self.save(ctx);
         Some(opened)
     }
 
@@ -202,18 +203,18 @@ impl Interview {
     }
 
     /// Prepares the lesson step that the model answer links to. If that fails, the follow-up is asked without a cluster.
-    fn open_step(&self) -> Option<(Backend, Course)> {
+    fn open_step(&self, ctx: &Ctx) -> Option<(Backend, Course)> {
         let outcome = self.attempt.followed_up()?;
         let lesson = lab_lessons::lesson(&outcome.lesson).ok()?;
         let index = lesson.steps.iter().position(|step| Some(&step.name) == outcome.step.as_ref())?;
         // An alert rule is tested on other clusters, so its step has nothing to show.
         let step = Some(&lesson.steps[index]).filter(|it| !it.scene.as_ref().is_some_and(SceneStep::has_alert))?;
         if step::is_directed(&lesson) {
-            return Course::playing(lesson, index).ok();
+            return Course::playing(ctx, lesson, index).ok();
         }
         let (sim, begin) = Sim::before_step(&lesson, &step.name).ok()?;
         let backend = Backend::Sim(Box::new(sim));
-        let course = Course::performing(lesson, &backend, begin, index);
+        let course = Course::performing(ctx, lesson, &backend, begin, index);
         Some((backend, course))
     }
 
@@ -221,7 +222,7 @@ impl Interview {
     /// `course` is the state of the lesson that the current question comes from, if any.
     ///
     /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
-    pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
+    pub fn advance(&mut self, ctx: &Ctx, course: Option<&Course>, wants_follow_up: bool) {
         if self.attempt.holds_model_answer() {
             self.attempt.cluster_question = None;
             let given = std::mem::take(&mut self.attempt.held_answer);
@@ -236,20 +237,20 @@ impl Interview {
                     && self.is_kept
                     && !question.is_open()
                 {
-                    SavedProgress::answered(Answer { at_ms: js_sys::Date::now(), ..question });
+                    ctx.save(Update::Answer(Box::new(Answer { at_ms: ctx.unix_ms(), ..question })));
                 }
             }
         }
-        self.schedule_review();
+        self.schedule_review(ctx);
         self.attempt.advance(wants_follow_up);
     }
 
     /// Ends the interview early and goes to its result page. The remaining questions are not counted.
-    pub fn end(&mut self) {
-        self.schedule_review();
+    pub fn end(&mut self, ctx: &Ctx) {
+        self.schedule_review(ctx);
         if self.attempt.holds_model_answer() {
             // The report keeps the learner's text. They could not tick its points, so it does not count for its topic.
-            self.advance(None, false);
+            self.advance(ctx, None, false);
         }
 
         self.attempt.at = self.attempt.rounds.len();
@@ -281,8 +282,8 @@ impl Interview {
         self.attempt.record(outcome);
     }
 
-    pub fn toggle_clock(&mut self) {
-        self.attempt.clock = self.attempt.clock.map(|clock| clock.toggled(js_sys::Date::now()));
+    pub fn toggle_clock(&mut self, now_ms: f64) {
+        self.attempt.clock = self.attempt.clock.map(|clock| clock.toggled(now_ms));
     }
 
     /// Switches the interview practice page between the form that sets up a new interview (if `is_shown` is set) and
@@ -291,9 +292,9 @@ impl Interview {
         (self.is_choosing, self.error) = (is_shown, None);
     }
 
-    pub fn save(&self) {
+    pub fn save(&self, ctx: &Ctx) {
         if self.is_kept {
-            SavedProgress::save_attempt(Some(self.attempt.clone()));
+            ctx.save(Update::Interview(Box::new(self.attempt.clone())));
         }
     }
 
@@ -343,7 +344,7 @@ impl Interview {
 
     /// Records the learner's answer to the current simulation-based question. `given` is the answer's text, and `right`
     /// is whether it is correct. Returns the entry for the review.
-    pub fn answered(&mut self, course: &Course, given: String, right: bool) -> Option<Answer> {
+    pub fn answered(&mut self, ctx: &Ctx, course: &Course, given: String, right: bool) -> Option<Answer> {
         let item = self.attempt.item()?.clone();
         let outcome = computed_outcome(&self.attempt, course)?;
         let sure = self.sure.unwrap_or_default();
@@ -363,7 +364,7 @@ impl Interview {
 
         self.attempt.answers.push(answer.clone());
         self.attempt.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
-        self.save();
+        self.save(ctx);
         Some(answer)
     }
 
@@ -376,18 +377,21 @@ impl Interview {
     /// Adds the result of the current open-ended question to the stored answer history, from which spaced-repetition
     /// reviews are scheduled. Call it only when the learner leaves the question, because they can change their
     /// self-assessment until then.
-    fn schedule_review(&self) {
+    fn schedule_review(&self, ctx: &Ctx) {
         let outcome = self.attempt.outcome().filter(|outcome| !outcome.is_follow_up && !outcome.is_about_cluster);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
-        SavedProgress::answered(Answer {
+        ctx.save(Update::Answer(Box::new(Answer {
+            at_ms: ctx.unix_ms(),
             lesson: model.link.lesson.clone(),
             quiz: model.id.clone(),
             concept: model.id.clone(),
             level: model.level.clone(),
             missed: outcome.missed().map(String::from).collect(),
             scoring: Scoring::SelfAssessed,
-            ..Answer::now(outcome.is_complete())
-        });
+            right: outcome.is_complete(),
+            sure: outcome.is_complete(),
+            ..Answer::default()
+        })));
     }
 }
 
@@ -397,12 +401,12 @@ fn teaching_lesson<'a>(source: &'a Lesson, quiz: &str) -> &'a str {
 }
 
 /// Simulates the cluster of `item`, and poses its question.
-fn open_item(item: &Item) -> Result<(Backend, Course), String> {
+fn open_item(ctx: &Ctx, item: &Item) -> Result<(Backend, Course), String> {
     let lesson = lab_lessons::lesson(&item.lesson)?;
     let (session, progress) = interview::prepare(&lesson, item)?;
     let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
 
-    let mut course = Course::asking(Rc::new(lesson), progress, &backend, item)?;
+    let mut course = Course::asking(ctx, Rc::new(lesson), progress, &backend, item)?;
     course.play_premise(&mut backend)?;
     Ok((backend, course))
 }

@@ -5,13 +5,9 @@ use std::{
     rc::Rc,
 };
 
-use gloo::timers::callback::Timeout;
 use yew::Callback;
 
 use super::{Notification, Snapshot};
-
-/// How long a live cluster's messages are collected before they are rendered.
-const COALESCE_MS: u32 = 50;
 
 /// The callbacks through which the page receives snapshots to render and notifications to show. A callback may call
 /// back into `Lab`, so no `RefCell` borrow is held while one runs.
@@ -22,7 +18,8 @@ pub(super) struct Listeners {
     /// Redraws only what moves.
     pub motion: RefCell<Callback<()>>,
     is_connected: Cell<bool>,
-    is_render_scheduled: Rc<Cell<bool>>,
+    /// Whether a timer will render a live cluster's latest messages.
+    pub is_render_scheduled: Cell<bool>,
     /// Whether the user has already been told that the simulation exceeded a limit and halted.
     was_halted: Cell<bool>,
 }
@@ -46,18 +43,6 @@ impl Listeners {
     pub fn notify(&self, notification: Notification) {
         let notify = self.notify.borrow().clone();
         notify.emit(notification);
-    }
-
-    /// Calls `render` shortly, unless a render is already scheduled, so that a burst of messages causes only one.
-    pub fn schedule_render(&self, render: impl FnOnce() + 'static) {
-        if !self.is_render_scheduled.replace(true) {
-            let is_scheduled = Rc::clone(&self.is_render_scheduled);
-            Timeout::new(COALESCE_MS, move || {
-                is_scheduled.set(false);
-                render();
-            })
-            .forget();
-        }
     }
 
     /// Returns `halt`, the message that the simulation has halted, unless it was already halted at the previous call.

@@ -1,7 +1,8 @@
-//! The page's single handle to the cluster. Components send it commands, and it publishes a [`Snapshot`] to render.
+//! The page's controller. Components send commands to [`Lab`], and it publishes a [`Snapshot`] to render.
 //!
 //! Each feature, such as playback or an interview, is a struct in its own module. [`State`] composes the features, and
-//! [`Lab`] routes commands to them in `commands.rs`.
+//! [`Lab`] routes commands to them in `commands.rs`. Nothing here performs I/O, apart from what a live cluster's
+//! `Backend` sends. `io.rs` is the interface, and `scripts/` tests the rules without a browser.
 
 mod asking;
 mod autosave;
@@ -17,7 +18,7 @@ mod draft;
 mod frames;
 mod hidden_fault;
 mod interview;
-mod link;
+mod io;
 mod listeners;
 mod mode;
 mod monitor;
@@ -28,9 +29,10 @@ mod player;
 mod question;
 mod quiz;
 mod requests;
-mod round;
 mod run_until;
 mod sandbox;
+#[cfg(all(test, not(target_family = "wasm")))]
+mod scripts;
 mod steps;
 mod time;
 mod timeline;
@@ -65,11 +67,15 @@ pub(crate) use self::{
     clip::{Span, usual_span},
     course::AlertTest,
     directed::{DirectedView, Try},
+    interview::InterviewKind,
+    io::{Ctx, Driver, Effect, Environment, Wakeup},
     monitor::DASHBOARD_SECONDS,
     moves::{MoveReply, Verdict},
     narration::{Aside, Callout, Narration},
+    open::SEED,
     player::{Playhead, Telling},
     quiz::{QuizStage, QuizView},
+    sandbox::{ReplayedRound, simulate},
     steps::StepPhase,
 };
 use self::{
@@ -87,8 +93,6 @@ use self::{
 use crate::state::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
     history::EventHistory,
-    saved::SavedProgress,
-    settings::less_motion,
 };
 
 /// The data from which the web page renders one instant: the cluster's state, together with playback state such as the
@@ -185,6 +189,7 @@ impl Snapshot {
 /// The mutable state behind a `Lab`: the simulated or live cluster (`backend`), and the state of each page feature,
 /// such as playback or the lesson. Operations that involve several features are methods of this type.
 struct State {
+    ctx: Ctx,
     backend: Backend,
     playback: Playback,
     timeline: Timeline,
@@ -199,8 +204,9 @@ struct State {
 }
 
 impl State {
-    fn new(backend: Backend) -> Self {
+    fn new(ctx: &Ctx, backend: Backend) -> Self {
         Self {
+            ctx: ctx.clone(),
             timeline: Timeline::new(&backend),
             backend,
             playback: Playback::new(),
@@ -235,7 +241,7 @@ impl State {
         self.follow_lesson(&view);
         let is_sandbox = self.course.is_none() && self.mode.interview().is_none() && !self.shows_copy();
         if let Some(autosave) = &mut self.autosave {
-            autosave.save(&self.backend, &self.playback, is_sandbox);
+            autosave.save(&self.ctx, &self.backend, &self.playback, is_sandbox);
         }
 
         let view = self.follow_quiz(view);
@@ -335,7 +341,7 @@ impl State {
     }
 
     fn demonstrate(&mut self) -> Result<(), String> {
-        let has_motion = !less_motion();
+        let has_motion = self.ctx.has_motion();
         if let Some(course) = &mut self.course
             && course.demonstrate(&mut self.backend, has_motion)?
         {
@@ -368,7 +374,7 @@ impl State {
     /// the current step is completed or needs the learner, unless fast-forwarding. While paused, also saves the learner's position in the
     /// lesson.
     fn follow_lesson(&mut self, view: &ClusterView) {
-        let is_flying = self.timeline.player.playhead.frame().travelling().next().is_some();
+        let is_flying = self.frame().travelling().next().is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.mode.what_if().is_none()) else { return };
         course.observe(&self.backend, view, self.playback.is_playing());
         let is_complete = course.complete_step(&self.backend, self.playback.is_playing(), is_flying);
@@ -387,7 +393,7 @@ impl State {
     /// Starts the lesson that the user opened on a live (real) cluster, if that cluster now has the topics and clients
     /// that the lesson needs. Does nothing otherwise. Returns an error if the lesson's setup failed.
     fn begin_live_lesson(&mut self) -> Result<(), String> {
-        if let Some(course) = self.pending_lesson.try_begin(&self.backend)? {
+        if let Some(course) = self.pending_lesson.try_begin(&self.ctx, &self.backend)? {
             self.course = Some(course);
             self.mode = Mode::Own;
         }
@@ -400,10 +406,10 @@ impl State {
         let Some(interview) = self.mode.interview_mut() else { return };
         self.course = None;
         self.playback.pause();
-        if let Some((backend, course)) = interview.open_turn() {
+        if let Some((backend, course)) = interview.open_turn(&self.ctx) {
             self.timeline.note_other_cluster(&backend);
             (self.backend, self.course) = (backend, Some(course));
-            if interview.performs_step() && !less_motion() {
+            if interview.performs_step() && self.ctx.has_motion() {
                 self.playback.resume(&self.backend);
             }
         }
@@ -449,8 +455,8 @@ impl PartialEq for Lab {
 }
 
 impl Lab {
-    fn new(backend: Backend) -> Self {
-        let state = RefCell::new(State::new(backend));
+    pub(crate) fn new(ctx: &Ctx, backend: Backend) -> Self {
+        let state = RefCell::new(State::new(ctx, backend));
         Self(Rc::new(Inner {
             state,
             listeners: Listeners::default(),
@@ -478,13 +484,15 @@ impl Lab {
     fn report_problems(&self) {
         let (halt, has_course) = self.read(|state| (state.backend.halted(), state.course.is_some()));
         let halt = self.0.listeners.new_halt(halt);
-        if let Some(message) = halt.or_else(|| has_course.then(SavedProgress::warn_if_unsaved).flatten()) {
+        if let Some(message) = halt.or_else(|| has_course.then(|| self.ctx().storage_warning()).flatten()) {
             self.notify_error(message);
         }
     }
 
     pub fn snapshot(&self) -> Rc<Snapshot> {
-        Rc::new(self.0.state.borrow_mut().snapshot())
+        let snapshot = self.0.state.borrow_mut().snapshot();
+        self.perform_effects();
+        Rc::new(snapshot)
     }
 
     fn publish(&self) {

@@ -15,8 +15,8 @@ use lab_runtime::{
     view::{Action, ClusterView},
 };
 
-use super::Lab;
-use crate::state::{backend::Backend, settings::less_motion};
+use super::{Ctx, Lab};
+use crate::state::backend::Backend;
 
 /// The most wall-clock time spent simulating in one animation frame. Simulated time that does not fit is not made up
 /// later, so a slow page simply plays more slowly.
@@ -45,14 +45,14 @@ impl Playhead {
         self.scheduler.borrow().clock().screen(time)
     }
 
-    pub(super) fn frame(&self) -> Frame {
+    pub(super) fn frame(&self, has_motion: bool) -> Frame {
         let mut frame = self.scheduler.borrow().frame(self.screen);
         // In a still picture, a mark between two places would seem to be at a wrong one.
         if self.is_settled {
             frame.slides.clear();
             frame.flights.retain(|(flight, _)| !flight.is_pulse && flight.transfer.channel != Channel::Handover);
         }
-        if less_motion() {
+        if !has_motion {
             frame.reduce_motion();
         }
         frame
@@ -245,7 +245,14 @@ impl Player {
     }
 
     /// Plays for `elapsed_ms` at `speed`. The simulation runs one instant at a time, because any event may hold the clock.
-    pub fn advance(&mut self, backend: &mut Backend, elapsed_ms: f64, speed: f64, is_hidden: &dyn Fn(&Event) -> bool) {
+    pub fn advance(
+        &mut self,
+        ctx: &Ctx,
+        backend: &mut Backend,
+        elapsed_ms: f64,
+        speed: f64,
+        is_hidden: &dyn Fn(&Event) -> bool,
+    ) {
         let scheduler = self.playhead.scheduler.clone();
         scheduler.borrow_mut().is_sped_up = speed > 1.0;
         self.feed(backend, is_hidden);
@@ -253,8 +260,8 @@ impl Player {
         let target = self.playhead.screen + elapsed_ms * speed;
         let due = || scheduler.borrow().clock().time(target);
 
-        let began_ms = js_sys::Date::now();
-        while backend.now() < due() && backend.halted().is_none() && js_sys::Date::now() - began_ms < FRAME_MS {
+        let began_ms = ctx.unix_ms();
+        while backend.now() < due() && backend.halted().is_none() && ctx.unix_ms() - began_ms < FRAME_MS {
             let next = backend.world().and_then(|world| world.next_at()).unwrap_or(Time::MAX);
             backend.run_until(next.min(due()));
             self.feed(backend, is_hidden);

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::state::{
     backend::Backend,
-    saved::{SavedProgress, Scoring},
+    saved::{Scoring, Update},
 };
 
 /// The reason why a quiz question is postponed. For example, playback is running, or the cluster has changed since the
@@ -95,7 +95,8 @@ impl Course {
             note.scoring = Scoring::Untaught;
         }
         let about = question.as_ref().ok().and_then(|question| subject(backend, &question.stem));
-        self.active = Some(ActiveQuestion { instead, about, ..ActiveQuestion::pose(backend, question, note) });
+        self.active =
+            Some(ActiveQuestion { instead, about, ..ActiveQuestion::pose(&self.ctx, backend, question, note) });
     }
 
     /// Runs the actions that put the cluster into the situation that the current question assumes (its premise). Does
@@ -208,13 +209,13 @@ impl State {
         let is_right = active.is_right();
         course.progress.answered(&active.name, &given, is_right);
         if !self.mode.interview().is_some_and(Interview::is_follow_up) {
-            SavedProgress::note_first_answer(&course.lesson, &active.name, is_right);
+            self.ctx.save(Update::FirstAnswer { lesson: course.lesson.clone(), quiz: active.name.clone(), is_right });
         }
 
         let mut note = active.note.clone();
         match self.mode.interview_mut() {
             Some(interview) => {
-                note = interview.answered(course, given, is_right);
+                note = interview.answered(&self.ctx, course, given, is_right);
                 // The search needs the cluster as the question found it, which the demonstration replaces.
                 course.find_cause(&self.backend);
             }
@@ -222,7 +223,7 @@ impl State {
         }
         if let Some(active) = &mut course.active {
             active.note = note;
-            active.record();
+            active.record(&self.ctx);
             active.phase = Phase::Judged;
         }
 

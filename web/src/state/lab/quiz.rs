@@ -16,23 +16,17 @@ use lab_runtime::{
 };
 
 use super::{
-    Mode, State,
+    Ctx, Effect, Mode, State,
     asking::{ActiveQuestion, Phase},
     demonstration::Demonstration,
     hidden_fault::HiddenFault,
     question::HistoryPoint,
 };
-use crate::{
-    base::storage::Storage,
-    state::{
-        backend::{Ability, Backend},
-        saved::{Answer, Origin},
-        settings::less_motion,
-    },
+use crate::state::{
+    backend::{Ability, Backend},
+    saved::{Answer, Origin},
 };
 
-/// The key of the real node that a quiz has killed, while that is down.
-const KILLED_KEY: &str = "kafka-lab.quiz-killed";
 const CHANGED: &str = "The cluster has changed since this question.";
 
 #[derive(Default)]
@@ -151,7 +145,7 @@ impl Quiz {
     }
 
     /// Poses a question of the bank. Returns whether there is one.
-    fn pose(&mut self, backend: &Backend, preferences: &Preferences) -> Result<bool, String> {
+    fn pose(&mut self, ctx: &Ctx, backend: &Backend, preferences: &Preferences) -> Result<bool, String> {
         let bank = match &self.bank {
             Some(bank) => bank.clone(),
             None => {
@@ -176,7 +170,7 @@ impl Quiz {
             None => Proof::Present,
         };
         let origin = origin(backend, preferences.seed);
-        self.stage = QuizStage::Asking(Box::new(ActiveQuestion::generated(backend, posed, origin)));
+        self.stage = QuizStage::Asking(Box::new(ActiveQuestion::generated(ctx, backend, posed, origin)));
         Ok(true)
     }
 
@@ -186,7 +180,7 @@ impl Quiz {
     }
 
     /// Advances a question without a verdict by what its cluster has done.
-    fn follow(&mut self, backend: &Backend, view: &ClusterView) {
+    fn follow(&mut self, ctx: &Ctx, backend: &Backend, view: &ClusterView) {
         let (QuizStage::Asking(active), Some(bank)) = (&mut self.stage, &self.bank) else { return };
         match &mut self.proof {
             _ if active.is_judged() => {}
@@ -201,8 +195,8 @@ impl Quiz {
                     _ if active.is_open() => self.withdraw("The fault came before your prediction."),
                     Status::Running => active.phase = Phase::Playing,
                     Status::Decided(question) => {
-                        active.decide(question);
-                        active.record();
+                        active.decide(ctx, question);
+                        active.record(ctx);
                     }
                 }
             }
@@ -230,8 +224,8 @@ fn origin(backend: &Backend, seed: u64) -> Option<Origin> {
 impl State {
     /// Resumes a quiz that a reload or another page has cut short, at its offer to start the real node that it killed.
     fn resume_broken_quiz(&mut self) {
-        let Some(node) = Storage::Session.get(KILLED_KEY).and_then(|id| id.parse().ok()) else { return };
-        let history = History::after_killing(NodeId(node));
+        let Some(node) = self.ctx.killed_node() else { return };
+        let history = History::after_killing(node);
         self.mode = Mode::Quiz(Box::new(Quiz { stage: QuizStage::Leaving, history, ..Quiz::default() }));
     }
 
@@ -239,10 +233,8 @@ impl State {
     pub(super) fn follow_quiz(&mut self, view: ClusterView) -> ClusterView {
         let Some(quiz) = self.mode.quiz_mut() else { return view };
         let broken = quiz.broken(&self.backend);
-        match broken {
-            Some(node) => Storage::Session.set(KILLED_KEY, node.to_string()),
-            None if self.backend.world().is_none() => Storage::Session.remove(KILLED_KEY),
-            None => {}
+        if self.backend.world().is_none() {
+            self.ctx.emit(Effect::SaveKilledNode(broken));
         }
         if quiz.stage == QuizStage::Leaving && broken.is_none() {
             self.mode = Mode::Own;
@@ -251,7 +243,7 @@ impl State {
 
         let is_playing = |quiz: &Quiz| quiz.stage.question().is_some_and(ActiveQuestion::is_watching);
         let was_playing = is_playing(quiz);
-        quiz.follow(&self.backend, &view);
+        quiz.follow(&self.ctx, &self.backend, &view);
         match &quiz.proof {
             // An idle cluster is part of some outcomes.
             Proof::Copy(_) if is_playing(quiz) => self.playback.note_activity(view.at),
@@ -292,7 +284,7 @@ impl State {
             return Ok(());
         };
         let Some(active) = quiz.question_mut() else { return Ok(()) };
-        active.record();
+        active.record(&self.ctx);
         active.phase = Phase::Judged;
         if active.is_hidden_fault() {
             self.timeline.invalidate();
@@ -304,7 +296,7 @@ impl State {
             return Ok(());
         };
         let about = active.about.clone();
-        let has_motion = !less_motion();
+        let has_motion = self.ctx.has_motion();
         quiz.show_copy(&mut self.backend)?;
         self.timeline.note_other_run();
 
@@ -335,9 +327,10 @@ impl State {
     fn hide_fault(&mut self, seed: u64) -> Result<(), String> {
         let Some(quiz) = self.mode.quiz_mut() else { return Ok(()) };
         let hidden_fault = HiddenFault::select(&self.backend, seed)?;
-        let note = Answer { origin: origin(&self.backend, seed), ..Answer::of_hidden_fault(false) };
+        let note = Answer { origin: origin(&self.backend, seed), ..Answer::of_hidden_fault() };
         quiz.lesson.clone_from(&note.taught_in);
-        let active = ActiveQuestion::pose(&self.backend, Ok(hidden_fault.question(&self.backend.view())), note);
+        let active =
+            ActiveQuestion::pose(&self.ctx, &self.backend, Ok(hidden_fault.question(&self.backend.view())), note);
 
         quiz.show_copy(&mut self.backend)?;
         self.timeline.note_other_run();

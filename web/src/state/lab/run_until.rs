@@ -7,7 +7,7 @@ use lab_lessons::{Line, Variables, read_line};
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Expr};
 
-use super::course::Course;
+use super::{Ctx, course::Course};
 use crate::state::backend::Backend;
 
 /// The simulated time between two checks of an `until` command's condition.
@@ -70,11 +70,9 @@ impl RunTarget {
 
     /// Fast-forwards the simulation towards this target, spending at most `most_ms` of wall-clock time. Returns
     /// `Unfinished` if there is more to run. Otherwise the result says whether the target was reached.
-    pub fn run(&mut self, backend: &mut Backend, most_ms: f64) -> RunOutcome {
-        let clock = web_sys::window().and_then(|window| window.performance());
-        let time = || clock.as_ref().map_or(0.0, web_sys::Performance::now);
-        let begun = time();
-        while backend.now() < self.last && time() - begun < most_ms && backend.halted().is_none() {
+    pub fn run(&mut self, ctx: &Ctx, backend: &mut Backend, most_ms: f64) -> RunOutcome {
+        let begun = ctx.monotonic_ms();
+        while backend.now() < self.last && ctx.monotonic_ms() - begun < most_ms && backend.halted().is_none() {
             let next = backend.now().plus_ms(CHECK_INTERVAL_MS).min(self.last);
             let before = backend.event_count();
             backend.run_until(next);

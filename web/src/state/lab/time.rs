@@ -2,7 +2,10 @@
 
 use lab_runtime::{machine::Time, trace::Event};
 
-use super::run_until::{RunOutcome, RunTarget};
+use super::{
+    Ctx,
+    run_until::{RunOutcome, RunTarget},
+};
 use crate::{
     base::pace,
     state::{backend::Backend, model},
@@ -193,9 +196,9 @@ impl Playback {
 
     /// Continues any fast-forward for at most `most_ms` of wall-clock time, and pauses playback if it finishes. Returns
     /// an error if the fast-forward gave up waiting for its `until` condition.
-    pub fn fast_forward(&mut self, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
+    pub fn fast_forward(&mut self, ctx: &Ctx, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
         let Some(mut target) = self.target.take() else { return Ok(()) };
-        match target.run(backend, most_ms) {
+        match target.run(ctx, backend, most_ms) {
             RunOutcome::Unfinished => {
                 self.target = Some(target);
                 Ok(())

@@ -67,27 +67,23 @@ pub(crate) enum Origin {
 }
 
 impl Answer {
-    /// Creates the answer that has just been given to the prediction of `step`.
-    pub(crate) fn of_prediction(lesson: &str, step: &str, right: bool) -> Self {
+    /// Creates the entry for the prediction of `step`, without a result.
+    pub(crate) fn of_prediction(lesson: &str, step: &str) -> Self {
         let quiz = format!("{STEP}{step}");
         let concept = format!("{lesson}/{quiz}");
-        Self { lesson: lesson.into(), quiz, concept, scoring: Scoring::Untaught, ..Self::now(right) }
+        Self { lesson: lesson.into(), quiz, concept, scoring: Scoring::Untaught, ..Self::default() }
     }
 
-    /// Creates the answer that has just been given to "Find the fault".
-    pub(crate) fn of_hidden_fault(right: bool) -> Self {
+    /// Creates the entry for "Find the fault", without a result.
+    pub(crate) fn of_hidden_fault() -> Self {
         Self {
             lesson: cluster_quiz::NAME.into(),
             quiz: HIDDEN_FAULT.into(),
             concept: "finding a hidden fault".into(),
             level: "A".into(),
             taught_in: "isr".into(),
-            ..Self::now(right)
+            ..Self::default()
         }
-    }
-
-    pub(crate) fn now(right: bool) -> Self {
-        Self { at_ms: js_sys::Date::now(), right, sure: right, ..Self::default() }
     }
 
     /// Returns the name of the step, if this answers its prediction.

@@ -12,6 +12,7 @@ mod recall;
 mod released;
 pub mod run;
 mod status;
+mod update;
 
 use std::{cell::Cell, collections::BTreeMap};
 
@@ -25,6 +26,7 @@ use lab_common::{
 pub(crate) use readiness::{RECENT, Readiness, SOLID, Standing, Topic, level_gap};
 use serde::{Deserialize, Serialize};
 pub(crate) use status::Status;
+pub(crate) use update::Update;
 use yew::prelude::*;
 
 use crate::base::{
@@ -150,17 +152,6 @@ pub struct SavedPosition {
 }
 
 impl SavedPosition {
-    pub fn load(lesson: &str) -> Option<Self> {
-        SavedProgress::load().places.remove(lesson)
-    }
-
-    pub fn store(&self) {
-        let mut saved = SavedProgress::load();
-        saved.places.insert(self.lesson.clone(), Self { at_ms: js_sys::Date::now(), ..self.clone() });
-        saved.evict_oldest();
-        saved.store();
-    }
-
     pub fn remove(lesson: &str) {
         let mut saved = SavedProgress::load();
         saved.places.remove(lesson);
@@ -208,15 +199,7 @@ impl SavedProgress {
         (!Self::persists() && !crate::base::storage::is_embedded() && !HAS_WARNED.replace(true)).then(|| warning.into())
     }
 
-    /// Saves `attempt` to local storage as the current practice interview. `None` removes the stored interview.
-    pub fn save_attempt(attempt: Option<InterviewAttempt>) {
-        let saved = Self::load();
-        if saved.attempt != attempt {
-            Self { attempt, ..saved }.store();
-        }
-    }
-
-    fn store(&self) {
+    pub(crate) fn store(&self) {
         Storage::Local.set(KEY, to_json(self));
     }
 
@@ -275,13 +258,6 @@ impl SavedProgress {
         )
     }
 
-    pub fn lesson(name: &str, now: LessonProgress) {
-        let mut saved = Self::load();
-        if saved.note_progress(name, now) {
-            saved.store();
-        }
-    }
-
     /// Adds `now` to the progress in a lesson, and returns whether that needs to be stored.
     fn note_progress(&mut self, name: &str, now: LessonProgress) -> bool {
         self.began_on_core = self.defaults_to_core();
@@ -300,13 +276,6 @@ impl SavedProgress {
         if saved.challenges.insert(challenge.into()) {
             saved.store();
         }
-    }
-
-    pub fn answered(answer: Answer) {
-        let mut saved = Self::load();
-        saved.answers.push(answer);
-        saved.evict_oldest();
-        saved.store();
     }
 }
 

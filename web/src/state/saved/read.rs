@@ -20,7 +20,7 @@ const MAX_STEPPED: i64 = 1_000_000_000;
 impl SavedProgress {
     /// Parses the learner's saved progress from the JSON `text`. Returns the progress that could be read, and a list of
     /// the entries that could not.
-    pub(super) fn read(text: &str) -> (Self, Vec<Unreadable>) {
+    pub(crate) fn read(text: &str) -> (Self, Vec<Unreadable>) {
         let (mut saved, mut reader) = (Self::default(), Reader::default());
         let mut left = None;
         for (name, raw) in reader.whole::<Object>("all entries", text, |_| true).unwrap_or_default() {

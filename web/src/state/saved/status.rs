@@ -39,18 +39,6 @@ impl SavedProgress {
         }
     }
 
-    /// Stores the learner's answer to a question if it is the first, and tests them out of the lesson if that completes
-    /// its test.
-    pub(crate) fn note_first_answer(lesson: &Lesson, quiz: &str, right: bool) {
-        // Only a lesson of the course can be tested out of.
-        if lesson.name == lab_lessons::cluster_quiz::NAME {
-            return;
-        }
-        let mut saved = Self::load();
-        saved.add_first_answer(lesson, quiz, right);
-        saved.store();
-    }
-
     /// Whether no first answer to a question of the lesson's test was wrong.
     pub(crate) fn can_test_out(&self, lesson: &Lesson) -> bool {
         let questions = test_questions(lesson);
@@ -65,7 +53,8 @@ impl SavedProgress {
         stored.or_else(|| interviewed().map(|it| it.right)).or_else(predicted)
     }
 
-    fn add_first_answer(&mut self, lesson: &Lesson, quiz: &str, right: bool) {
+    /// Notes an answer if it is the first to its question, and tests the learner out of the lesson if that completes its test.
+    pub(super) fn add_first_answer(&mut self, lesson: &Lesson, quiz: &str, right: bool) {
         let key = |quiz: &str| format!("{}/{quiz}", lesson.name);
         self.first_answers.insert(key(quiz), self.first_answer(lesson, quiz).unwrap_or(right));
         if test_questions(lesson).iter().all(|template| self.first_answers.get(&key(&template.name)) == Some(&true)) {

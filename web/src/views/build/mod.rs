@@ -16,6 +16,7 @@ use crate::{
     state::{
         backend::{Draft, Scenario, begin, built_in_text},
         context::{use_choose, use_lab},
+        driver,
         lab::Lab,
         saved::run,
         ui::{Dock, UiAction},
@@ -121,7 +122,7 @@ fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     let lab = lab.clone();
     Callback::from(move |(_, address): (String, String)| {
         run::mark_own(&address);
-        lab.restart_at(&address);
+        driver::restart_at(&lab, &address);
         Ok(())
     })
 }

@@ -13,7 +13,7 @@ use lab_picture::frame::{Frame, Pace};
 use lab_runtime::machine::Time;
 
 use super::{Course, DirectedView, Lab, Shown, StepPhase};
-use crate::state::{backend::Backend, settings::less_motion};
+use crate::state::backend::Backend;
 
 /// A moment of a step's reel. Its shares are of the reel's length.
 #[derive(Clone, Default, PartialEq)]
@@ -71,7 +71,7 @@ impl Course {
             shown.phase = StepPhase::Done;
         }
 
-        if less_motion() || run.starts_at() == run.ends_at() {
+        if !self.ctx.has_motion() || run.starts_at() == run.ends_at() {
             backend.seek(run.ends_at());
             return false;
         }

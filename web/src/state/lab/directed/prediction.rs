@@ -10,7 +10,10 @@ use lab_lessons::{
 use super::{Course, StepPhase, StepPlayer};
 use crate::state::{
     backend::Backend,
-    lab::asking::{ActiveQuestion, Phase},
+    lab::{
+        Ctx,
+        asking::{ActiveQuestion, Phase},
+    },
     saved::Answer,
 };
 
@@ -32,12 +35,12 @@ impl Course {
             |choice: Option<&str>| question(&Captions::of(lesson, step), spec, &opening.variables, outcome, choice);
 
         let active = step_player.prediction.get_or_insert_with(|| {
-            let note = Answer::of_prediction(&lesson.name, &lesson.steps[step].name, false);
+            let note = Answer::of_prediction(&lesson.name, &lesson.steps[step].name);
             let stored = self.progress.evidence.learner.answers.get(&note.quiz).map(|(choice, _)| choice.as_str());
             let question = compose(stored);
             let chosen = question.options.iter().position(|option| Some(option.name.as_str()) == stored);
 
-            let mut active = ActiveQuestion::pose(backend, Ok(question), note);
+            let mut active = ActiveQuestion::pose(&self.ctx, backend, Ok(question), note);
             if let Some(chosen) = chosen {
                 active.draft.choose(chosen, false);
                 active.phase = Phase::Locked;
@@ -54,23 +57,23 @@ impl Course {
             StepPhase::Ready => {}
             StepPhase::Started => active.phase = Phase::Playing,
             StepPhase::Done if step_player.shown.is_some() => active.phase = Phase::Judged,
-            StepPhase::Done => active.decide(compose(choice.as_deref())),
+            StepPhase::Done => active.decide(&self.ctx, compose(choice.as_deref())),
         }
 
         let Some(choice) = choice.filter(|_| !active.is_open()) else { return };
         self.progress.answered(&active.name, &choice, active.is_right());
         let ending = step_player.live.get(&step).and_then(|(_, ending)| ending.as_ref());
         if step_player.shown.is_some() || ending.is_some_and(|ending| ending.is_settled(backend.now())) {
-            active.record();
+            active.record(&self.ctx);
         }
     }
 }
 
 impl StepPlayer {
     /// Removes the prediction. A verdict on a live cluster counts even if that has not settled yet.
-    pub(super) fn close_prediction(&mut self) {
+    pub(super) fn close_prediction(&mut self, ctx: &Ctx) {
         if let Some(mut active) = self.prediction.take().filter(ActiveQuestion::is_judged) {
-            active.record();
+            active.record(ctx);
         }
     }
 }

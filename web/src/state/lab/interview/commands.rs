@@ -1,10 +1,7 @@
 //! The commands of the interview page.
 
 use super::Interview;
-use crate::state::{
-    lab::{Lab, Mode, State},
-    typed,
-};
+use crate::state::lab::{Effect, Lab, Mode, State};
 
 impl Lab {
     /// Runs the lesson step beside a follow-up again.
@@ -24,7 +21,7 @@ impl Lab {
         self.change(|state| {
             if let Some(interview) = state.mode.interview_mut() {
                 edit(interview);
-                interview.save();
+                interview.save(&state.ctx);
             }
         });
     }
@@ -49,7 +46,8 @@ impl Lab {
     }
 
     pub(crate) fn toggle_interview_clock(&self) {
-        self.edit_interview(Interview::toggle_clock);
+        let now_ms = self.ctx().unix_ms();
+        self.edit_interview(|interview| interview.toggle_clock(now_ms));
     }
 
     pub(crate) fn show_interview_setup(&self, is_shown: bool) {
@@ -57,19 +55,19 @@ impl Lab {
     }
 
     pub(crate) fn next_question(&self, wants_follow_up: bool) {
-        typed::discard();
+        self.emit(Effect::DiscardTyped);
         self.change(|state| {
             let Some(interview) = state.mode.interview_mut() else { return };
-            interview.advance(state.course.as_ref(), wants_follow_up);
+            interview.advance(&state.ctx, state.course.as_ref(), wants_follow_up);
             state.open_interview_turn();
         });
     }
 
     pub(crate) fn end_interview(&self) {
-        typed::discard();
+        self.emit(Effect::DiscardTyped);
         self.change(|state| {
             let Some(interview) = state.mode.interview_mut() else { return };
-            interview.end();
+            interview.end(&state.ctx);
             state.open_interview_turn();
         });
     }

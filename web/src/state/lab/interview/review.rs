@@ -13,11 +13,11 @@ use lab_lessons::{
 
 use super::Interview;
 use crate::{
-    base::{luck, route::Review},
+    base::route::Review,
     state::{
         backend::{Backend, Session, Sim},
-        lab::{Lab, course::Course, open::SEED},
-        saved::{Answer, HIDDEN_FAULT, InterviewAttempt, Origin, SavedPosition, SavedProgress, level_gap},
+        lab::{Ctx, Lab, course::Course, open::SEED},
+        saved::{Answer, HIDDEN_FAULT, InterviewAttempt, Origin, SavedPosition, level_gap},
     },
 };
 
@@ -26,9 +26,9 @@ const RELATED: &str = "Review, with a related question";
 
 impl Lab {
     /// Opens `#review=PLACE`. `sandbox` is the cluster until a question replaces it.
-    pub(in crate::state::lab) fn open_review(sandbox: Backend, place: &str) -> (Self, Option<String>) {
-        let reviewed = SavedProgress::load().reviewed(&Review::of(place));
-        let lab = Self::new(sandbox);
+    pub(in crate::state::lab) fn open_review(ctx: &Ctx, sandbox: Backend, place: &str) -> (Self, Option<String>) {
+        let reviewed = ctx.saved().reviewed(&Review::of(place));
+        let lab = Self::new(ctx, sandbox);
         let open = reviewed.iter().filter(|answer| answers::get(&answer.quiz).is_some());
         let open = Vec::from_iter(open.map(|answer| Turn::Open { open: answer.quiz.clone() }));
         if !open.is_empty() {
@@ -37,8 +37,8 @@ impl Lab {
         }
 
         let why = match reviewed.first() {
-            Some(answer) if let Some(lab) = of_prediction(answer) => return (lab, None),
-            Some(answer) if let Some(lab) = Self::of_own_run(answer) => return (lab, None),
+            Some(answer) if let Some(lab) = of_prediction(ctx, answer) => return (lab, None),
+            Some(answer) if let Some(lab) = Self::of_own_run(ctx, answer) => return (lab, None),
             Some(answer) => match lab.review_as_item(answer) {
                 Ok(()) => return (lab, None),
                 Err(why) => why,
@@ -50,9 +50,9 @@ impl Lab {
     }
 
     /// Poses a question of "Quiz me" on the simulation that it was about.
-    fn of_own_run(answer: &Answer) -> Option<Self> {
+    fn of_own_run(ctx: &Ctx, answer: &Answer) -> Option<Self> {
         let pose = |sim: Result<Sim, String>, seed| {
-            let lab = Self::new(Backend::Sim(Box::new(sim.ok()?)));
+            let lab = Self::new(ctx, Backend::Sim(Box::new(sim.ok()?)));
             lab.ask_again(&answer.quiz, seed).ok()?;
             Some(lab)
         };
@@ -62,7 +62,7 @@ impl Lab {
         {
             return Some(lab);
         }
-        if answer.quiz == HIDDEN_FAULT { pose(Sim::sandbox(SEED), luck::seed()) } else { None }
+        if answer.quiz == HIDDEN_FAULT { pose(Sim::sandbox(SEED), ctx.random_seed()) } else { None }
     }
 
     /// Asks the nearest question to that of `answer` that can be posed.
@@ -73,7 +73,8 @@ impl Lab {
             items.push((item.clone(), SAME));
         }
         if source.name == cluster_quiz::NAME {
-            items.extend(cluster_quiz::item_of(&source, &answer.quiz, luck::seed()).map(|item| (item, RELATED)));
+            let seed = self.ctx().random_seed();
+            items.extend(cluster_quiz::item_of(&source, &answer.quiz, seed).map(|item| (item, RELATED)));
             items.extend(lab_lessons::lesson(&answer.taught_in).map(|it| questions(&it, answer)).unwrap_or_default());
         } else {
             items.extend(questions(&source, answer));
@@ -99,7 +100,7 @@ impl Lab {
 }
 
 /// Opens the step whose prediction `answer` answers, if it still has one.
-fn of_prediction(answer: &Answer) -> Option<Lab> {
+fn of_prediction(ctx: &Ctx, answer: &Answer) -> Option<Lab> {
     let name = answer.step()?;
     let lesson = lab_lessons::lesson(&answer.lesson).ok()?;
     let step = lesson.steps.iter().find(|step| step.name == name)?;
@@ -107,10 +108,10 @@ fn of_prediction(answer: &Answer) -> Option<Lab> {
         return None;
     }
 
-    let SavedPosition { mut answers, tries, passed, .. } = SavedPosition::load(&lesson.name).unwrap_or_default();
+    let SavedPosition { mut answers, tries, passed, .. } = ctx.saved().places.remove(&lesson.name).unwrap_or_default();
     answers.remove(&answer.quiz);
     let left = SavedPosition { step_name: Some(name.into()), tries, answers, passed, ..SavedPosition::default() };
-    let (course, backend) = Course::reviewing(lesson, left).ok()?;
+    let (course, backend) = Course::reviewing(ctx, lesson, left).ok()?;
     Some(Lab::with_course(course, backend))
 }
 

@@ -1,4 +1,6 @@
-//! Downloads and selects the questions of a new interview, or of the practice of weak topics.
+//! Selects the questions of a new interview, or of the practice of weak topics.
+
+use std::collections::BTreeMap;
 
 use lab_common::order::Order;
 use lab_lessons::{
@@ -6,71 +8,52 @@ use lab_lessons::{
     interview::{self, InterviewOptions, Round, Turn},
     lessons,
 };
-use wasm_bindgen_futures::spawn_local;
-use yew::Callback;
 
 use super::Interview;
-use crate::{
-    base::luck,
-    state::{
-        lab::Lab,
-        library::{self, Loading},
-        saved::{Clock, InterviewAttempt, SOLID, SavedProgress, level_gap},
-    },
+use crate::state::{
+    lab::{Ctx, Lab},
+    saved::{Clock, InterviewAttempt, SOLID, level_gap},
 };
 
-/// The page is drawn again after this many downloads.
-const FILES_PER_UPDATE: usize = 8;
-
-type Select = fn(&InterviewOptions) -> Vec<Turn>;
-
-impl Lab {
-    /// Downloads the questions of the topics in `options`, and then starts an interview, with a countdown if `has_clock`.
-    pub(crate) fn begin_interview(&self, options: InterviewOptions, has_clock: bool, report: Callback<Loading>) {
-        self.begin(options, interview_turns, has_clock, report);
-    }
-
-    /// Like [`Self::begin_interview`], with enough marked questions to make each of the topics solid.
-    pub(crate) fn begin_practice(&self, options: InterviewOptions, report: Callback<Loading>) {
-        self.begin(options, practice_turns, false, report);
-    }
-
-    fn begin(&self, options: InterviewOptions, select: Select, has_clock: bool, report: Callback<Loading>) {
-        let lab = self.clone();
-        let options =
-            InterviewOptions { seed: luck::seed(), due: SavedProgress::load().due(js_sys::Date::now()), ..options };
-        report.emit(Loading::Files { done: 0, of: 1 });
-        spawn_local(async move {
-            let rounds = match download(&options, select, &report).await {
-                Ok(rounds) => rounds,
-                Err(why) => return report.emit(Loading::Failed(why)),
-            };
-
-            let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * options.minutes as f64));
-            let attempt = InterviewAttempt { rounds, level: options.level, clock, ..InterviewAttempt::default() };
-            lab.start_interview(Interview { attempt, is_kept: true, ..Interview::default() });
-        });
-    }
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum InterviewKind {
+    Untimed,
+    /// An interview with a countdown.
+    Timed,
+    /// Enough marked questions to make each of the topics solid.
+    Practice,
 }
 
-async fn download(options: &InterviewOptions, select: Select, report: &Callback<Loading>) -> Result<Vec<Turn>, String> {
-    let on_progress = |done: usize, of| {
-        if done.is_multiple_of(FILES_PER_UPDATE) {
-            report.emit(Loading::Files { done, of });
-        }
-    };
-    let mut names = vec![cluster_quiz::NAME, library::ANSWERS];
-    names.extend(course_entries().iter().filter(|it| options.modules.contains(it.module)).map(|it| it.name));
-    library::fetch_all(names, &on_progress).await?;
+impl Lab {
+    /// Selects the questions for `options`, with a new seed and the reviews that are due. The lessons of its topics, the
+    /// bank and the model answers must be loaded.
+    pub(crate) fn select_turns(&self, kind: InterviewKind, options: &InterviewOptions) -> Result<Vec<Turn>, String> {
+        let ctx = self.ctx();
+        let options = InterviewOptions { seed: ctx.random_seed(), due: self.due_reviews(), ..options.clone() };
+        let turns = match kind {
+            InterviewKind::Untimed | InterviewKind::Timed => interview_turns(&options),
+            InterviewKind::Practice => practice_turns(&ctx, &options),
+        };
 
-    let turns = select(options);
-    if turns.is_empty() {
-        return Err("These topics have no questions at this level. Select more topics.".into());
+        if turns.is_empty() {
+            return Err("These topics have no questions at this level. Select more topics.".into());
+        }
+        Ok(turns)
     }
 
-    // An open question may show the cluster of another topic's lesson.
-    library::fetch_all(library::lessons_of(&turns).iter().map(String::as_str).collect(), &|_, _| ()).await?;
-    Ok(turns)
+    /// Starts an interview of `rounds`, which replaces the stored one.
+    pub(crate) fn begin_interview(&self, kind: InterviewKind, options: &InterviewOptions, rounds: Vec<Turn>) {
+        let ends_at_ms = self.ctx().unix_ms() + 60_000.0 * options.minutes as f64;
+        let clock = (kind == InterviewKind::Timed).then_some(Clock::EndsAt(ends_at_ms));
+        let attempt = InterviewAttempt { rounds, level: options.level.clone(), clock, ..InterviewAttempt::default() };
+        self.start_interview(Interview { attempt, is_kept: true, ..Interview::default() });
+    }
+
+    /// Returns the urgency of each concept that is due for review.
+    pub(in crate::state::lab) fn due_reviews(&self) -> BTreeMap<String, u32> {
+        let ctx = self.ctx();
+        ctx.saved().due(ctx.unix_ms())
+    }
 }
 
 fn interview_turns(options: &InterviewOptions) -> Vec<Turn> {
@@ -81,12 +64,12 @@ fn interview_turns(options: &InterviewOptions) -> Vec<Turn> {
 
 /// Selects [`SOLID`] marked questions and an open one from each topic. Missed ideas come first, then the questions nearest
 /// to the level, and among those the ones that the learner has not seen. A question that would not count comes last.
-fn practice_turns(options: &InterviewOptions) -> Vec<Turn> {
-    let saved = SavedProgress::load();
-    let now_ms = js_sys::Date::now();
+fn practice_turns(ctx: &Ctx, options: &InterviewOptions) -> Vec<Turn> {
+    let saved = ctx.saved();
+    let now_ms = ctx.unix_ms();
     let rank = |concept: &str, level: &str| {
         let latest = saved.latest(concept);
-        (latest.is_none_or(|it| it.right), level_gap(level, &options.level), latest.is_some(), luck::seed())
+        (latest.is_none_or(|it| it.right), level_gap(level, &options.level), latest.is_some(), ctx.random_seed())
     };
 
     let mut turns = Vec::new();

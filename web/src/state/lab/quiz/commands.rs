@@ -1,29 +1,18 @@
 //! The commands of "Quiz me", and the choice between a question and a hidden fault.
 
-use std::cell::Cell;
-
-use gloo::timers::callback::Timeout;
 use lab_lessons::cluster_quiz::{self, History, Preferences};
 
 use super::{HiddenFault, QuizStage, State};
-use crate::{
-    base::luck,
-    state::{
-        lab::Lab,
-        library, model,
-        saved::{HIDDEN_FAULT, SavedProgress},
-    },
+use crate::state::{
+    lab::{Effect, Lab, Wakeup},
+    model,
+    saved::HIDDEN_FAULT,
 };
 
 /// On a healthy simulation, one question in this many is to find a hidden fault.
 const HIDDEN_FAULT_EVERY: usize = 6;
 /// The time in which the page shows that it is working, before a fork blocks it.
 const PAINT_MS: u32 = 20;
-
-thread_local! {
-    /// Whether the next Sandbox or live cluster opens with a question.
-    static IS_WANTED: Cell<bool> = const { Cell::new(false) };
-}
 
 impl State {
     fn pose_question(&mut self, preferences: &Preferences) {
@@ -40,7 +29,7 @@ impl State {
 
         let Some(quiz) = self.mode.quiz_mut() else { return };
         self.playback.pause();
-        match quiz.pose(&self.backend, preferences) {
+        match quiz.pose(&self.ctx, &self.backend, preferences) {
             Ok(true) => {}
             Ok(false) => match HiddenFault::select(&self.backend, preferences.seed) {
                 Ok(_) => quiz.stage = QuizStage::Exhausted,
@@ -55,15 +44,16 @@ impl Lab {
     /// Poses a question about the learner's cluster.
     pub(crate) fn quiz_me(&self) {
         self.change(State::clear_question);
-        let lab = self.clone();
-        wasm_bindgen_futures::spawn_local(async move {
-            library::fetch([cluster_quiz::NAME]).await;
-            let pose = move || {
-                let preferences = lab.preferences(luck::seed(), None);
-                lab.change(|state| state.pose_question(&preferences));
-            };
-            Timeout::new(PAINT_MS, pose).forget();
-        });
+        self.emit(Effect::Download { lesson: cluster_quiz::NAME, then: Wakeup::BankLoaded });
+    }
+
+    pub(in super::super) fn pose_after_paint(&self) {
+        self.emit(Effect::SetTimer { after_ms: PAINT_MS, then: Wakeup::PoseQuestion });
+    }
+
+    pub(in super::super) fn pose_question(&self) {
+        let preferences = self.preferences(self.ctx().random_seed(), None);
+        self.change(|state| state.pose_question(&preferences));
     }
 
     /// Poses a stored question again. The cluster must be the stored one, and the bank loaded.
@@ -76,36 +66,18 @@ impl Lab {
             if kind == HIDDEN_FAULT {
                 return state.hide_fault(seed);
             }
-            let is_posed = quiz.pose(&state.backend, &preferences)?;
+            let is_posed = quiz.pose(&state.ctx, &state.backend, &preferences)?;
             if is_posed { Ok(()) } else { Err(format!("the question {kind:?} does not apply to its stored cluster")) }
         })
     }
 
     fn preferences(&self, seed: u64, kind: Option<String>) -> Preferences {
-        Preferences {
-            seed,
-            kind,
-            due: SavedProgress::load().due(js_sys::Date::now()),
-            diagnosis: Some(self.present_diagnosis()),
-        }
+        Preferences { seed, kind, due: self.due_reviews(), diagnosis: Some(self.present_diagnosis()) }
     }
 
-    /// Leaves the lesson for the Sandbox or the live view of its cluster, and poses a question there.
-    pub(crate) fn quiz_me_afterwards(&self) {
-        match if self.is_live() { Ok("live".into()) } else { self.share() } {
-            Ok(address) => {
-                IS_WANTED.set(true);
-                let _ = gloo::utils::window().location().set_hash(&address);
-            }
-            Err(why) => self.notify_error(why),
-        }
-    }
-
-    /// Poses that question or resumes a quiz, once the cluster has been replayed or has connected.
-    pub(crate) fn quiz_me_if_wanted(&self) {
-        if IS_WANTED.take() {
-            self.quiz_me();
-        } else if self.is_live() && self.read(|state| state.mode.quiz().is_none()) {
+    /// On a real cluster, resumes a quiz that has left a node down.
+    pub(crate) fn resume_quiz(&self) {
+        if self.is_live() && self.read(|state| state.mode.quiz().is_none()) {
             self.change(State::resume_broken_quiz);
         }
     }
@@ -114,7 +86,7 @@ impl Lab {
     pub(crate) fn break_something(&self) {
         self.change(|state| {
             state.clear_question();
-            let hidden = state.hide_fault(luck::seed());
+            let hidden = state.hide_fault(state.ctx.random_seed());
             if let (Err(why), Some(quiz)) = (hidden, state.mode.quiz_mut()) {
                 quiz.withdraw(&why);
             }

@@ -1,0 +1,106 @@
+//! Opens the cluster that the page's address names.
+
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+};
+
+use lab_common::id::TopicPartition;
+use lab_lessons::Lesson;
+use lab_runtime::machine::Time;
+
+use super::{ctx, sandbox};
+use crate::{
+    base::route::{self, SANDBOX},
+    state::{
+        backend::{Backend, Live, Sim},
+        challenge::{listing, outcome::Outcome},
+        lab::{Lab, Notification, ReplayedRound, SEED},
+    },
+};
+
+thread_local! {
+    /// Whether the next Sandbox or live cluster opens with a question.
+    static WANTS_QUIZ: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Creates a `Lab` for the URL `fragment`. Also returns an error or warning to show to the user, if any.
+pub(crate) fn open(fragment: &str) -> (Lab, Option<String>) {
+    let fragment = fragment.trim_start_matches('#');
+    let (lab, message) = match fragment.split_once('=') {
+        None if fragment == "live" => (live(None), None),
+        Some(("live&lesson", name)) => live_lesson(name),
+        None if fragment == SANDBOX => sandbox::open(fragment),
+        Some(("s" | "scenario", _)) => sandbox::open(fragment),
+        Some(("round", challenge)) => round(challenge),
+        _ => Lab::open(&ctx(), fragment),
+    };
+
+    lab.perform_effects();
+    (lab, message)
+}
+
+/// Returns a notification with the link to a run that opening this lesson has replaced, if there is one.
+pub(crate) fn replaced_run(lab: &Lab) -> Option<Notification> {
+    let link = route::absolute("", &format!("s={}", lab.replaced_run()?));
+    let text = "This lesson has changed since your last visit. This link opens the cluster that you left: ";
+    Some(Notification { link: Some(link), ..Notification::plain(text) })
+}
+
+/// Leaves the lesson for the Sandbox or the live view of its cluster, and poses a question there.
+pub(crate) fn quiz_me_afterwards(lab: &Lab) {
+    match if lab.is_live() { Ok("live".into()) } else { lab.share() } {
+        Ok(address) => {
+            WANTS_QUIZ.set(true);
+            route::go(&address);
+        }
+        Err(why) => lab.notify_error(why),
+    }
+}
+
+/// Poses that question or resumes a quiz, once the cluster has been replayed or has connected.
+pub(crate) fn quiz_me_if_wanted(lab: &Lab) {
+    if WANTS_QUIZ.take() { lab.quiz_me() } else { lab.resume_quiz() }
+}
+
+fn live_lesson(name: &str) -> (Lab, Option<String>) {
+    let name: String = name.chars().take(40).collect();
+    match lab_lessons::lesson(&name) {
+        Ok(lesson) => (live(Some(lesson)), None),
+        Err(why) => (live(None), Some(format!("This lesson cannot be opened: {why}. Showing the cluster without it."))),
+    }
+}
+
+fn live(lesson: Option<Lesson>) -> Lab {
+    let slot: Rc<RefCell<Option<Lab>>> = Rc::default();
+    let changed = {
+        let slot = Rc::clone(&slot);
+        Rc::new(move || slot.borrow().iter().for_each(Lab::live_changed))
+    };
+
+    let name = lesson.as_ref().map(|lesson| lesson.name.clone());
+    let lab = Lab::of_live(&ctx(), Live::connect(name, changed), lesson);
+    *slot.borrow_mut() = Some(lab.clone());
+    lab
+}
+
+/// Opens the selected round of the latest run of `challenge`, at the selected event.
+fn round(challenge: &str) -> (Lab, Option<String>) {
+    let back = listing(challenge).map_or_else(|| "#challenges".into(), |listing| listing.address());
+    let sandbox = || Lab::new(&ctx(), Backend::Sim(Box::new(Sim::sandbox(SEED).expect("the default scenario exists"))));
+    let outcome = Outcome::latest(challenge);
+    let Some((outcome, session)) = outcome.as_ref().and_then(|outcome| Some((outcome, outcome.session()?))) else {
+        // A round's session does not survive a reload.
+        let _ = gloo::utils::window().location().replace(&back);
+        return (sandbox(), None);
+    };
+
+    // Events have whole milliseconds, and the cursor must not stop short of the selected one.
+    let cursor = outcome.selected_ms().map_or(session.cursor, |ms| Time::from_ms(ms + 1).min(session.cursor));
+    let partition = outcome.explanation().place().map(|at| TopicPartition::new(&at.topic, at.partition));
+    let round = ReplayedRound { name: outcome.round().name.clone(), back, partition };
+    match Sim::session(session) {
+        Ok(sim) => (Lab::of_round(&ctx(), sim, cursor, round), None),
+        Err(why) => (sandbox(), Some(format!("This round cannot be replayed: {why}."))),
+    }
+}
