@@ -74,7 +74,8 @@ fn check(file: &Path, text: &str) -> Vec<String> {
         if text.lines().count() > MAX_LINES {
             complaints.push(format!("more than {MAX_LINES} lines: split the file"));
         }
-        if name.starts_with("web/") && text.contains("#[test]") && !text.contains("wasm_bindgen_test as test") {
+        let runs_in_wasm = name.starts_with("web/") && !name.starts_with("web/src/state/lab/scripts/");
+        if runs_in_wasm && text.contains("#[test]") && !text.contains("wasm_bindgen_test as test") {
             complaints.push("in WASM no test runs without `use wasm_bindgen_test::wasm_bindgen_test as test`".into());
         }
         match without_tests(text).parse::<proc_macro2::TokenStream>() {

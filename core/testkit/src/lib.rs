@@ -6,7 +6,7 @@ pub mod random;
 
 /// Runs every test script in `core/testdata/<folder>`, and panics if an output differs from the expected one (see
 /// [`files::compare`]). `new_handler` is called once per script file to create a fresh command handler. The handler
-/// receives one command at a time and returns that command's output.
+/// receives one command at a time and returns that command's output. Another crate's `folder` is an absolute path.
 pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_handler: impl Fn() -> S + Sync) {
     files::compare(folder, |text| Ok(run_script(text, new_handler())));
 }

@@ -1,0 +1,215 @@
+//! The controller's scripted tests, in `web/testdata/lab`. They send the page's own commands, without a browser.
+//!
+//! | Command | Meaning |
+//! |---|---|
+//! | `open ADDRESS`, `reload` | Opens a page, with what earlier pages have stored |
+//! | `days N`, `seed N` | Moves the time of day, and sets the result of every random choice |
+//! | `view WHAT` | Prints a part of the page or of the stored progress, as `print.rs` lists |
+//! | `play`, `pause` | Plays until playback stops by itself, or stops it |
+//! | `act LINE` | Performs a line of the console |
+//! | `choose right`, `choose wrong`, `type TEXT`, `lock-in` | Edits and submits an answer. `answer` chooses and locks in. |
+//! | `next`, `back`, `perform`, `restore`, `knobs VALUE...`, `solve`, `undo` | A lesson's buttons |
+//! | `quiz-me`, `break-something`, `continue-from-copy`, `skip`, `end-quiz` | The buttons of "Quiz me" |
+//! | `interview MINUTES TOPIC`, `sure`, `reveal TEXT`, `tick N`, `next-question`, `end-interview` | An interview's buttons |
+//!
+//! Each command also prints the answers that it stores, and its notifications.
+
+mod driver;
+mod print;
+
+use std::rc::Rc;
+
+use lab_lessons::{Kind, Reply, interview::InterviewOptions, quiz::Question, step};
+use yew::Callback;
+
+use self::driver::ScriptDriver;
+use super::{ActiveQuestion, Ctx, InterviewKind, Lab, Notification, Place, Snapshot, is_wait, simulate};
+use crate::state::words;
+
+const FRAME_MS: f64 = 250.0;
+const MAX_FRAMES: usize = 2000;
+const DAY_MS: f64 = 86_400_000.0;
+
+#[test]
+fn scripts() {
+    lab_testkit::run_scripts(concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/lab"), || {
+        let mut tab = Tab::default();
+        move |command: &str| tab.run(command)
+    });
+}
+
+/// A browser tab, whose storage outlasts its pages.
+#[derive(Default)]
+struct Tab {
+    driver: Rc<ScriptDriver>,
+    lab: Option<Lab>,
+}
+
+impl Tab {
+    fn run(&mut self, command: &str) -> String {
+        let (verb, rest) = command.split_once(' ').unwrap_or((command, ""));
+        let number = || rest.parse::<u32>().unwrap_or_else(|_| panic!("{command}: expected a number"));
+        match verb {
+            "open" => self.open(rest),
+            "reload" => self.open(&self.driver.address.take()),
+            "days" => self.driver.unix_ms.update(|now| now + DAY_MS * f64::from(number())),
+            "seed" => self.driver.seed.set(number().into()),
+            "view" => self.driver.print(print::view(self.lab(), &*self.driver, rest)),
+            _ => press(self.lab(), verb, rest),
+        }
+
+        while let Some(wakeup) = self.driver.next_wakeup() {
+            self.lab().wake(wakeup);
+        }
+        self.driver.output.take().join("\n")
+    }
+
+    fn lab(&self) -> &Lab {
+        self.lab.as_ref().expect("a script begins with `open`")
+    }
+
+    fn open(&mut self, address: &str) {
+        self.driver.address.replace(address.into());
+        let ctx = Ctx::new(self.driver.clone());
+        let (lab, message) = if address.starts_with("scenario=") {
+            let (sim, warning) = simulate(address).expect("a scenario");
+            (Lab::of_run(&ctx, sim, address, None), warning)
+        } else {
+            Lab::open(&ctx, address)
+        };
+
+        let driver = self.driver.clone();
+        let notify = move |it: Notification| driver.print(format!("notification: {}", it.text));
+        lab.listen(Callback::noop(), Callback::from(notify));
+        message.into_iter().for_each(|text| lab.notify_error(text));
+        lab.snapshot();
+        self.lab = Some(lab);
+    }
+}
+
+/// Sends the command that the page's control for `verb` sends.
+fn press(lab: &Lab, verb: &str, rest: &str) {
+    let step = || lab.snapshot().course.as_ref().expect("a lesson").step;
+    match verb {
+        "play" => play(lab),
+        "pause" => lab.play(false),
+        "act" => act(lab, rest),
+
+        "choose" => choose(lab, rest),
+        "type" => lab.draft(&|draft| draft.typed = rest.into()),
+        "lock-in" => lab.lock_in(),
+        "answer" => {
+            choose(lab, rest);
+            lab.lock_in();
+        }
+
+        "next" => lab.go_to_step(step() + 1),
+        "back" => lab.go_to_step(step() - 1),
+        "perform" => lab.perform_step(),
+        "restore" => lab.restore_step(),
+        "knobs" => set_knobs(lab, step(), rest),
+        "solve" => lab.solve_step(),
+        "undo" => lab.undo_move(),
+
+        "quiz-me" => lab.quiz_me(),
+        "break-something" => lab.break_something(),
+        "continue-from-copy" => lab.continue_from_copy(),
+        "skip" => lab.skip_demonstration(),
+        "end-quiz" => lab.end_quiz(),
+
+        "interview" => begin_interview(lab, rest),
+        "sure" => lab.set_confidence(true),
+        "reveal" => lab.reveal_model_answer(rest.into()),
+        "tick" => lab.toggle_key_point(rest.parse::<usize>().expect("a key point's number") - 1),
+        "next-question" => lab.next_question(false),
+        "end-interview" => lab.end_interview(),
+        _ => panic!("unknown command {verb}"),
+    }
+}
+
+fn play(lab: &Lab) {
+    let is_playing = || lab.read(|state| state.playback.is_playing());
+    if !is_playing() {
+        lab.play(true);
+    }
+
+    for _ in 0..MAX_FRAMES {
+        lab.tick(FRAME_MS);
+        if !is_playing() {
+            return;
+        }
+    }
+    panic!("playback did not stop");
+}
+
+/// Performs `line`, which may name the lesson's variables.
+fn act(lab: &Lab, line: &str) {
+    let line = lab.snapshot().course.as_ref().map_or_else(|| line.into(), |course| course.variables.fill(line));
+    if is_wait(&line) {
+        lab.run_on(&line).expect("a wait");
+        lab.tick(FRAME_MS);
+    } else {
+        lab.act_or_notify(&words::parse(&line, &lab.view()).expect("an action"));
+    }
+}
+
+fn set_knobs(lab: &Lab, step: usize, values: &str) {
+    let lesson = lab.lesson().expect("a lesson");
+    let play = step::of(&lesson.steps[step]).and_then(|spec| spec.play.as_ref()).expect("a free step");
+    let values = play.knobs.iter().zip(values.split(' ')).map(|(knob, text)| knob.domain.parse(text));
+    lab.set_knobs(values.collect::<Option<_>>().expect("the knobs' values"), true);
+}
+
+fn begin_interview(lab: &Lab, arguments: &str) {
+    let (minutes, topic) = arguments.split_once(' ').expect("minutes and a topic");
+    let options = InterviewOptions {
+        level: "I".into(),
+        modules: [topic.into()].into(),
+        minutes: minutes.parse().expect("minutes"),
+        ..InterviewOptions::default()
+    };
+
+    match lab.select_turns(InterviewKind::Untimed, &options) {
+        Ok(rounds) => lab.begin_interview(InterviewKind::Untimed, &options, rounds),
+        Err(why) => lab.notify_error(why),
+    }
+}
+
+/// Returns the question that the page shows.
+fn question_of(snapshot: &Snapshot) -> Option<&ActiveQuestion> {
+    if let Some(interview) = &snapshot.interview {
+        return if let Place::Asking { active, .. } = &interview.place { Some(active) } else { None };
+    }
+    if let Some(quiz) = &snapshot.quiz {
+        return quiz.stage.question();
+    }
+
+    let course = snapshot.course.as_ref()?;
+    course.directed.as_ref().and_then(|step| step.prediction.as_ref()).or(course.active.as_ref())
+}
+
+fn choose(lab: &Lab, which: &str) {
+    let snapshot = lab.snapshot();
+    let question = question_of(&snapshot).and_then(|active| active.question.as_ref().ok()).expect("a question");
+    let reply = match which {
+        "right" => question.right(),
+        "wrong" => wrong_reply(question),
+        _ => panic!("an answer is `right` or `wrong`"),
+    };
+
+    lab.draft(&|draft| match &reply {
+        Reply::Number(number) => draft.typed = number.to_string(),
+        Reply::Options(chosen) => {
+            draft.chosen.clone_from(chosen);
+            draft.is_submitted = true;
+        }
+    });
+}
+
+fn wrong_reply(question: &Question) -> Reply {
+    match question.right() {
+        Reply::Number(number) => Reply::Number(number + 1),
+        Reply::Options(order) if question.kind == Kind::Order => Reply::Options(order.into_iter().rev().collect()),
+        Reply::Options(_) => Reply::Options(Vec::from_iter(question.options.iter().position(|it| !it.right))),
+    }
+}

@@ -1,0 +1,139 @@
+//! The output of a script's `view` command. It reads only the snapshot and the stored progress, as the page does.
+
+use lab_lessons::entry;
+use lab_runtime::view::{ClusterView, ProcessState};
+
+use super::question_of;
+use crate::state::{
+    lab::{
+        ActiveQuestion, CourseView, DirectedView, Environment, InterviewView, Lab, Phase, Place, QuizStage, QuizView,
+    },
+    saved::{Answer, Readiness, SavedProgress},
+};
+
+pub(super) fn view(lab: &Lab, environment: &dyn Environment, what: &str) -> String {
+    let snapshot = lab.snapshot();
+    let saved = environment.saved();
+    let mut lines = match what {
+        "lesson" => lesson(lab, snapshot.course.as_ref().expect("a lesson")),
+        "quiz" => Vec::from_iter(snapshot.quiz.as_deref().map(quiz)),
+        "interview" => interview(snapshot.interview.as_ref().expect("an interview")),
+        "cluster" => faults(&snapshot.view),
+        "progress" => progress(&saved),
+        "review" => Vec::from_iter(saved.due(environment.unix_ms()).into_keys().map(|it| format!("due: {it}"))),
+        "topics" => topics(&saved),
+        _ => panic!("unknown view {what}"),
+    };
+
+    if matches!(what, "lesson" | "quiz" | "interview") {
+        lines.extend(question_of(&snapshot).map(question));
+    }
+    if lines.is_empty() { format!("{what}: nothing") } else { lines.join("\n") }
+}
+
+pub(super) fn answer(answer: &Answer) -> String {
+    format!("{} {}, {:?}", answer.key(), verdict(answer.right), answer.scoring)
+}
+
+fn verdict(is_right: bool) -> &'static str {
+    if is_right { "right" } else { "wrong" }
+}
+
+fn lesson(lab: &Lab, course: &CourseView) -> Vec<String> {
+    let name = &lab.lesson().expect("a lesson").steps[course.step].name;
+    let phase = course.directed.as_ref().map_or(course.scene.phase, |step| step.phase);
+    let mut lines = vec![format!("step {} of {}, {name}: {phase:?}", course.step + 1, course.steps)];
+    lines.extend(course.directed.iter().flat_map(|step| directed_step(step)));
+
+    if let Some(reply) = &course.scene.reply {
+        lines.push(format!("move: {:?}{}", reply.verdict, if reply.can_undo { ", can be undone" } else { "" }));
+    }
+    if course.is_incident {
+        lines.extend(course.acts.map(|(moves, fewest)| format!("solved: {moves} moves, at least {fewest}")));
+    }
+    lines
+}
+
+fn directed_step(step: &DirectedView) -> Vec<String> {
+    let mut lines = Vec::from_iter(step.is_altered.then(|| "the learner has changed the cluster".to_owned()));
+    for it in &step.tries {
+        let knobs = Vec::from_iter(it.knobs.iter().map(ToString::to_string)).join(" ");
+        lines.push(format!("try {}: {knobs}, {}", it.number, if it.outcome.is_target_met { "met" } else { "missed" }));
+    }
+    lines
+}
+
+fn question(active: &ActiveQuestion) -> String {
+    let mut line = match (&active.question, active.phase) {
+        (Err(delay), _) => return format!("question {}: {}", active.name, delay.why),
+        (Ok(_), Phase::Judged) => format!("question {}: Judged, {}", active.name, verdict(active.is_right())),
+        (Ok(_), phase) => format!("question {}: {phase:?}", active.name),
+    };
+
+    if active.miss.is_some() {
+        line += ", after a miss";
+    }
+    if active.is_open() && !active.draft.typed.is_empty() {
+        line += &format!(", typed {:?}", active.draft.typed);
+    }
+    line
+}
+
+fn quiz(quiz: &QuizView) -> String {
+    let stage = match &quiz.stage {
+        QuizStage::Preparing => "preparing",
+        QuizStage::Asking(_) if quiz.is_review => "reviewing",
+        QuizStage::Asking(_) => "asking",
+        QuizStage::Void(why) => why,
+        QuizStage::Exhausted => "exhausted",
+        QuizStage::Leaving => "leaving",
+    };
+    let (right, all) = quiz.score;
+    format!("{right} of {all} right, on {}: {stage}", if quiz.is_copy { "a copy" } else { "the learner's cluster" })
+}
+
+fn interview(interview: &InterviewView) -> Vec<String> {
+    let attempt = &interview.attempt;
+    let number = format!("{} {} of {}", interview.review.unwrap_or("Question"), attempt.at + 1, attempt.rounds.len());
+    let mut lines = vec![match &interview.place {
+        Place::Choosing => "the form".into(),
+        Place::Open(id) => format!("{number}: the open question {id}"),
+        Place::Asking { topic, .. } => format!("{number}: {topic}"),
+        Place::Unavailable => format!("{number}: {:?}", interview.error),
+        Place::Done => "the report".into(),
+    }];
+
+    for outcome in &attempt.outcomes {
+        let score = format!("{} of {}", outcome.score(), outcome.points.len());
+        lines.push(format!("result {}: {}", outcome.round + 1, if outcome.is_skipped { "skipped" } else { &score }));
+    }
+    lines
+}
+
+/// Lists the processes that are not running normally, and the links that are cut or slow.
+fn faults(view: &ClusterView) -> Vec<String> {
+    let nodes = view.nodes.iter().map(|node| (format!("node {}", node.id), node.process));
+    let consumers = view.consumers().map(|it| (format!("consumer {}", it.name), it.process));
+    let faulty = nodes.chain(consumers).filter(|(_, process)| *process != ProcessState::Alive);
+
+    let mut lines = Vec::from_iter(faulty.map(|(name, process)| format!("{name}: {process:?}")));
+    for link in view.links.iter().filter(|link| link.cut || link.extra_ms > 0) {
+        lines.push(format!("link {}-{}: {}", link.a, link.b, if link.cut { "cut" } else { "slow" }));
+    }
+    lines
+}
+
+fn progress(saved: &SavedProgress) -> Vec<String> {
+    let lessons = saved.lessons.keys().filter_map(|name| entry(name));
+    let line = |lesson| format!("{:?} at step {}", saved.status(lesson), saved.resume_step(lesson) + 1);
+    lessons.map(|lesson| format!("{}: {}", lesson.name, line(lesson))).collect()
+}
+
+fn topics(saved: &SavedProgress) -> Vec<String> {
+    let mut lines = Vec::new();
+    for topic in Readiness::of(saved).topics.iter().filter(|it| it.marked.of + it.self_assessed.of > 0) {
+        let [marked, own] = [topic.marked, topic.self_assessed].map(|tally| format!("{}/{}", tally.right, tally.of));
+        lines.push(format!("{}: marked {marked}, self-assessed {own}", topic.name));
+    }
+    lines
+}
