@@ -143,15 +143,11 @@ async fn a_read_only_cluster_is_asked_about_without_a_fault() {
 }
 
 #[tokio::test]
-async fn a_hidden_fault_needs_replication_and_its_first_try_is_reviewed() {
+async fn a_hidden_fault_is_named_in_two_lists() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#scenario=one-broker"), 1366, 650).await;
-    page.press_button("Break something for me").await;
-    until_panel_says(&page, "needs a partition with two running in-sync replicas").await;
-
-    // This selects the first fault, which pauses broker 1.
-    page.goto(&server.url("/#scenario=sandbox")).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1366, 650).await;
     page.find("button", "Kill broker 3").await;
+    // This selects the first fault, which pauses broker 1.
     page.eval("void (Math.random = () => 0)").await;
     page.press_button("Break something for me").await;
     for (index, reply) in [(2, "you have one more try"), (1, "Correct: Broker 1 is unresponsive")] {
@@ -164,7 +160,6 @@ async fn a_hidden_fault_needs_replication_and_its_first_try_is_reviewed() {
         page.press_button("Lock in").await;
         until_panel_says(&page, reply).await;
     }
-    assert_eq!(page.eval(ANSWERS).await, json!([["hidden-fault", "marked", false]]));
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

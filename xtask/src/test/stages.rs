@@ -319,9 +319,12 @@ pub(super) fn plain(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
-/// Runs the web page's unit tests as WASM under Node. Rendering is not covered here, because the `browser` stage tests
-/// it.
+/// Runs the scripts of the page's controller on the host, and the page's unit tests as WASM under Node. Rendering is not
+/// covered here, because the `browser` stage tests it.
 pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
+    // The page's dependencies have other features than the binary's, so this cannot share the optimized build.
+    cargo::low_priority(sh).args(["test", "--package", "lab-web"]).run()?;
+
     let skips = missing(WHOLE_STAGE, &["node"]);
     if skips.is_empty() {
         test_wasm(sh)?.args(["--bin", "lab-web"]).run()?;

@@ -5,10 +5,10 @@
 //! | `open ADDRESS`, `reload` | Opens a page, with what earlier pages have stored |
 //! | `days N`, `seed N` | Moves the time of day, and sets the result of every random choice |
 //! | `view WHAT` | Prints a part of the page or of the stored progress, as `print.rs` lists |
-//! | `play`, `pause` | Plays until playback stops by itself, or stops it |
+//! | `play` | Plays until playback stops by itself |
 //! | `act LINE` | Performs a line of the console |
 //! | `choose right`, `choose wrong`, `type TEXT`, `lock-in` | Edits and submits an answer. `answer` chooses and locks in. |
-//! | `next`, `back`, `perform`, `restore`, `knobs VALUE...`, `solve`, `undo` | A lesson's buttons |
+//! | `next`, `back`, `perform`, `restore`, `knobs VALUE...`, `undo` | A lesson's buttons |
 //! | `quiz-me`, `break-something`, `continue-from-copy`, `skip`, `end-quiz` | The buttons of "Quiz me" |
 //! | `interview MINUTES TOPIC`, `sure`, `reveal TEXT`, `tick N`, `next-question`, `end-interview` | An interview's buttons |
 //!
@@ -92,7 +92,6 @@ fn press(lab: &Lab, verb: &str, rest: &str) {
     let step = || lab.snapshot().course.as_ref().expect("a lesson").step;
     match verb {
         "play" => play(lab),
-        "pause" => lab.play(false),
         "act" => act(lab, rest),
 
         "choose" => choose(lab, rest),
@@ -108,7 +107,6 @@ fn press(lab: &Lab, verb: &str, rest: &str) {
         "perform" => lab.perform_step(),
         "restore" => lab.restore_step(),
         "knobs" => set_knobs(lab, step(), rest),
-        "solve" => lab.solve_step(),
         "undo" => lab.undo_move(),
 
         "quiz-me" => lab.quiz_me(),
