@@ -21,7 +21,7 @@ pub(crate) type Span = (Time, Time);
 
 impl State {
     /// Limits a clip's motion to the partitions that can be its subject: `open`, and those whose leader changes. Its
-    /// film is made before any picture has reported a focus.
+    /// motion is scheduled before any picture has reported a focus.
     fn limit_motion(&mut self, open: &TopicPartition, (start, end): Span) {
         let now = self.backend.now();
         self.backend.run_until(end.max(now));
@@ -109,7 +109,7 @@ impl Lab {
         self
     }
 
-    /// Pauses the clip at the screen time `screen` of its film.
+    /// Pauses the clip at the screen time `screen`.
     pub(crate) fn scrub_in_clip(&self, screen: f64) {
         let to = self.read(|state| state.timeline.player.playhead.clone()).scheduler.borrow().clock().time(screen);
         if self.read(|state| to < state.backend.head()) { self.scrub(screen) } else { self.seek_in_clip(to) }

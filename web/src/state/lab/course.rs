@@ -157,7 +157,7 @@ impl Course {
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
         course.stepper = Stepper::resume(course.progress.step, None);
-        course.direct(&mut backend, Session::from_link(&left.session).ok().map(|session| session.cursor))?;
+        course.open_step(&mut backend, Session::from_link(&left.session).ok().map(|session| session.cursor))?;
         course.left = left;
         course.predict(&backend);
         course.save_progress();
@@ -311,7 +311,7 @@ impl Course {
         if self.is_review {
             self.save_progress();
         }
-        self.direct(backend, None)?;
+        self.open_step(backend, None)?;
         self.predict(backend);
         Ok(())
     }

@@ -5,7 +5,7 @@ use lab_runtime::machine::Time;
 
 use super::{Lab, State};
 
-/// The least speed of a wait. Above normal speed, the film does not stop for routine records.
+/// The least speed of a wait. Above normal speed, the picture does not stop for routine records.
 const WAITING_SPEED: f64 = 2.0;
 
 pub(super) struct Waiting {
@@ -56,7 +56,7 @@ impl Lab {
 }
 
 impl State {
-    /// Returns the speed at which the film plays.
+    /// Returns the speed at which the picture plays.
     pub(super) fn speed(&self) -> f64 {
         if self.waiting.is_some() { self.playback.speed().max(WAITING_SPEED) } else { self.playback.speed() }
     }

@@ -54,7 +54,7 @@ struct Shown {
     is_altered: bool,
     /// The run's motion, which is computed when it is first needed.
     scheduler: OnceCell<StepScheduler>,
-    /// The screen time in that reel. Without one, the picture shows the cluster exactly as it is.
+    /// The screen time in that motion. Without one, the picture shows the cluster exactly as it is.
     screen: Option<f64>,
 }
 
@@ -142,7 +142,7 @@ impl Course {
     }
 
     /// Opens the current step. `left_at` is the time at which the learner left it on an earlier visit.
-    pub(super) fn direct(&mut self, backend: &mut Backend, left_at: Option<Time>) -> Result<(), String> {
+    pub(super) fn open_step(&mut self, backend: &mut Backend, left_at: Option<Time>) -> Result<(), String> {
         let step = self.progress.step;
         let lesson = self.lesson.clone();
         self.step_player.iter_mut().for_each(|it| it.close_prediction(&self.ctx));
@@ -312,7 +312,7 @@ impl DirectedView {
 
 impl State {
     /// Applies `change` to a directed lesson, which may replace the cluster.
-    fn redirect(
+    fn change_step_run(
         &mut self,
         change: impl FnOnce(&mut Course, &mut Backend) -> Result<bool, String>,
     ) -> Result<(), String> {
@@ -330,19 +330,21 @@ impl Lab {
         if self.is_live() {
             return self.run_step();
         }
-        self.try_change(|state| state.redirect(|course, backend| Ok(course.start_step_run(backend))));
+        self.try_change(|state| state.change_step_run(|course, backend| Ok(course.start_step_run(backend))));
     }
 
     /// Plays the outcome of the question on screen.
     pub fn show_me(&self) {
         self.try_change(|state| match state.course.as_ref().is_some_and(Course::has_question_run) {
-            true => state.redirect(Course::show_question),
+            true => state.change_step_run(Course::show_question),
             false => state.demonstrate(),
         });
     }
 
     /// Returns the cluster to the step's own run, after the learner has changed it.
     pub(crate) fn restore_step(&self) {
-        self.try_change(|state| state.redirect(|course, backend| course.direct(backend, None).map(|()| false)));
+        self.try_change(|state| {
+            state.change_step_run(|course, backend| course.open_step(backend, None).map(|()| false))
+        });
     }
 }

@@ -66,7 +66,7 @@ impl Lab {
         result.unwrap_or_else(|why| self.notify_error(why));
     }
 
-    /// Returns the film's frame, if that has moved on since the latest snapshot.
+    /// Returns the frame at the playhead, if that has moved on since the latest snapshot.
     pub(crate) fn frame_since_snapshot(&self) -> Option<Rc<Frame>> {
         self.read(|state| state.redraws.latest.clone())
     }
@@ -97,7 +97,7 @@ impl State {
         self.playback.is_playing() || self.is_delayed()
     }
 
-    /// Begins another film if the cluster is of another kind now, or a lesson plays at another rate.
+    /// Starts another scheduler if the cluster is of another kind now, or a lesson plays at another rate.
     pub(super) fn choose_scheduler(&mut self) {
         let course = self.course.as_ref().filter(|_| self.mode.what_if().is_none());
         let rate = course.map_or(1, |course| course.demonstration_rate().unwrap_or(course.scene_step().speed));
@@ -152,7 +152,7 @@ impl State {
         })
     }
 
-    /// Extends the film towards `end` without moving the playhead, because the slider needs its length.
+    /// Extends the schedule towards `end` without moving the playhead, because the slider needs its length.
     pub(super) fn preview(&mut self, end: Time) {
         let now = self.backend.now();
         if now < end && !self.playback.is_fast_forwarding() {

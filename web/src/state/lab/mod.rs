@@ -73,7 +73,7 @@ pub(crate) use self::{
     moves::{MoveReply, Verdict},
     narration::{Aside, Callout, Narration},
     open::SEED,
-    player::{Playhead, Telling},
+    player::{NarrativeScope, Playhead},
     quiz::{QuizStage, QuizView},
     sandbox::{ReplayedRound, simulate},
     steps::StepPhase,
@@ -111,7 +111,7 @@ pub struct Snapshot {
     pub playing: bool,
     pub speed: f64,
     pub(crate) playhead: Playhead,
-    /// The motion at the instant of `view`, from the film or from a directed step's reel.
+    /// The motion at the instant of `view`, from the live scheduler or from a directed step's.
     pub(crate) frame: Rc<Frame>,
     /// The picture's pace, or `None` before and after a directed step plays.
     pub pace: Option<PaceLabel>,

@@ -1,4 +1,4 @@
-//! Plays the film of the run on screen: it passes on the cluster's events, and keeps the playhead and the cluster together.
+//! Plays the motion of the run on screen: it passes on the cluster's events, and keeps the playhead and the cluster together.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -22,7 +22,7 @@ use crate::state::backend::Backend;
 /// later, so a slow page simply plays more slowly.
 const FRAME_MS: f64 = 12.0;
 
-/// A film at one moment.
+/// One moment of a schedule.
 #[derive(Clone)]
 pub(crate) struct Playhead {
     pub scheduler: Rc<RefCell<LiveScheduler>>,
@@ -61,7 +61,7 @@ impl Playhead {
 
 /// The state of a picture that tells the latest narrative in a sentence.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Telling {
+pub(crate) struct NarrativeScope {
     /// The partition that is open, which a narrative prefers to name.
     pub partition: TopicPartition,
     /// The map's subject, if narratives choose it.
@@ -75,12 +75,12 @@ pub(super) struct Player {
     time: Time,
     /// The focus of the picture on screen, if there is one.
     focus: Option<Focus>,
-    telling: Option<Telling>,
+    scope: Option<NarrativeScope>,
     delay: Delay,
     /// The numbers of events and of actions that have been passed on.
     events: usize,
     actions: usize,
-    /// Whether the user has stopped the film in mid-motion. Any other pause settles the picture.
+    /// Whether the user has stopped the picture in mid-motion. Any other pause settles the picture.
     is_frozen: bool,
 }
 
@@ -95,7 +95,7 @@ impl Player {
             narratives: Narratives::default(),
             time: Time::ZERO,
             focus: None,
-            telling: None,
+            scope: None,
             delay: Delay::default(),
             events: 0,
             actions: 0,
@@ -103,11 +103,11 @@ impl Player {
         }
     }
 
-    /// Begins another film for the same picture.
+    /// Starts another scheduler for the same picture.
     pub fn restart(&mut self, source: Source) {
         let previous = std::mem::replace(self, Self::new(source));
         self.focus = previous.focus;
-        self.telling = previous.telling;
+        self.scope = previous.scope;
         self.apply_focus();
     }
 
@@ -121,23 +121,23 @@ impl Player {
 
     fn apply_focus(&self) {
         let drawn = self.focus.clone().unwrap_or_default();
-        let subject = self.telling.as_ref().and_then(|telling| telling.subject.as_ref());
+        let subject = self.scope.as_ref().and_then(|scope| scope.subject.as_ref());
         self.playhead.scheduler.borrow_mut().focus = subject.map(|subject| drawn.turned_to(subject)).unwrap_or(drawn);
     }
 
-    /// Turns the film to the subject of the action at `acted_at`. The map follows when it next renders, but on a busy machine
+    /// Turns the focus to the subject of the action at `acted_at`. The map follows when it next renders, but on a busy machine
     /// the action's first messages leave before that.
     fn turn_to_action(&mut self, backend: &Backend, acted_at: Time) {
-        let Some(Telling { partition, subject: Some(subject) }) = &mut self.telling else { return };
+        let Some(NarrativeScope { partition, subject: Some(subject) }) = &mut self.scope else { return };
         if let Some(lead) = self.narratives.at(&backend.view(), acted_at, partition).pop().and_then(|it| it.subject) {
             *subject = lead;
             self.apply_focus();
         }
     }
 
-    /// Turns the film back to the open partition, so that the learner's record can travel.
+    /// Turns the focus back to the open partition, so that the learner's record can travel.
     fn turn_to_record(&mut self) {
-        if let Some(Telling { partition, subject: Some(subject) }) = &mut self.telling {
+        if let Some(NarrativeScope { partition, subject: Some(subject) }) = &mut self.scope {
             *subject = Subject::Partition(partition.clone());
             self.apply_focus();
         }
@@ -145,8 +145,8 @@ impl Player {
 
     /// Passes on the narrative that the picture tells at `view`, if it tells any.
     pub fn observe_narrative(&self, view: &ClusterView, is_playing: bool) {
-        let Some(telling) = &self.telling else { return };
-        let narratives = self.narratives.at(view, Time::ZERO, &telling.partition);
+        let Some(scope) = &self.scope else { return };
+        let narratives = self.narratives.at(view, Time::ZERO, &scope.partition);
         self.playhead.scheduler.borrow_mut().observe_narrative(narratives.last(), view.at, is_playing);
     }
 
@@ -267,7 +267,7 @@ impl Player {
             self.feed(backend, is_hidden);
 
             // Several steps can fall within one animation frame.
-            if self.telling.is_some() && speed <= 1.0 && scheduler.borrow().may_have_new_step() {
+            if self.scope.is_some() && speed <= 1.0 && scheduler.borrow().may_have_new_step() {
                 self.observe_narrative(&backend.view(), true);
             }
         }
@@ -276,7 +276,7 @@ impl Player {
         self.playhead.screen = if self.time == due() { target } else { self.playhead.screen_of(self.time) };
     }
 
-    /// Stops the film at the screen time `screen`, or where the simulation ends if that is earlier.
+    /// Stops the picture at the screen time `screen`, or where the simulation ends if that is earlier.
     fn scrub(&mut self, backend: &mut Backend, screen: f64) {
         self.playhead.screen = screen;
         self.time = self.playhead.scheduler.borrow().clock().time(screen);
@@ -291,15 +291,15 @@ enum Input<'a> {
 }
 
 /// Passes on `events` and `actions` in order of time, with an action before the events of its instant.
-fn merge(events: &[&Event], actions: &[(Time, Action)], take: &mut dyn FnMut(Input<'_>)) {
+fn merge(events: &[&Event], actions: &[(Time, Action)], pass_on: &mut dyn FnMut(Input<'_>)) {
     let mut events = events.iter().peekable();
     for (at, action) in actions {
         while let Some(event) = events.next_if(|event| event.at < *at) {
-            take(Input::Event(event));
+            pass_on(Input::Event(event));
         }
-        take(Input::Action(*at, action));
+        pass_on(Input::Action(*at, action));
     }
-    events.for_each(|event| take(Input::Event(event)));
+    events.for_each(|event| pass_on(Input::Event(event)));
 }
 
 impl Lab {
@@ -311,9 +311,9 @@ impl Lab {
     }
 
     /// Sets how the picture on screen tells narratives, or `None` when it no longer does.
-    pub(crate) fn set_telling(&self, telling: Option<Telling>) {
+    pub(crate) fn set_narrative_scope(&self, scope: Option<NarrativeScope>) {
         let player = &mut self.0.state.borrow_mut().timeline.player;
-        player.telling = telling;
+        player.scope = scope;
         player.apply_focus();
     }
 

@@ -1,6 +1,6 @@
 //! The learner's progress between visits: one value in local storage, read and written only here. `file` exports and
 //! imports it, `read` parses it, `merged` moves it to merged lessons, `recall` schedules reviews, `status` derives
-//! each lesson's state, and `readiness` each topic's.
+//! each lesson's state, and `readiness` each topic's. The controller changes it through an [`Update`].
 
 mod answer;
 mod attempt;
@@ -22,6 +22,7 @@ use gloo::events::EventListener;
 use lab_common::{
     order::Order,
     sorted::{SortedMap, SortedSet},
+    text::count,
 };
 pub(crate) use readiness::{RECENT, Readiness, SOLID, Standing, Topic, level_gap};
 use serde::{Deserialize, Serialize};
@@ -245,7 +246,6 @@ impl SavedProgress {
     /// Returns a one-line summary of the learner's progress, such as `3 lessons done, 1 started, 8 answers`.
     pub fn summary(&self) -> String {
         let passed = self.lessons.values().filter(|taken| taken.passed).count();
-        let count = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
         let solved = match self.challenges.len() {
             0 => String::new(),
             solved => format!(", {} solved", count(solved, "challenge")),

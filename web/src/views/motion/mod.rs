@@ -39,7 +39,7 @@ use crate::{
     base::hooks::use_size,
     state::{
         context::use_lab,
-        lab::{Snapshot, Telling},
+        lab::{NarrativeScope, Snapshot},
         ui::{Ui, UiDispatcher},
     },
 };
@@ -189,11 +189,11 @@ pub(crate) fn use_focus(focus: Focus) {
 pub(crate) fn use_telling(ui: &Ui) {
     let lab = use_lab();
     let follows_narrative = ui.follows_vote || (ui.scene.is_none() && !ui.shows_all);
-    let telling = Telling { partition: ui.partition.clone(), subject: follows_narrative.then(|| ui.subject()) };
-    use_effect_with((lab, telling), |(lab, telling)| {
-        lab.set_telling(Some(telling.clone()));
+    let scope = NarrativeScope { partition: ui.partition.clone(), subject: follows_narrative.then(|| ui.subject()) };
+    use_effect_with((lab, scope), |(lab, scope)| {
+        lab.set_narrative_scope(Some(scope.clone()));
         let lab = lab.clone();
-        move || lab.set_telling(None)
+        move || lab.set_narrative_scope(None)
     });
 }
 

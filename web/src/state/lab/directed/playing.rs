@@ -1,4 +1,4 @@
-//! Plays the reel of the run on screen, and keeps the cluster at that reel's time.
+//! Plays the motion of the step's run, and keeps the cluster at that motion's time.
 
 use std::rc::Rc;
 
@@ -15,7 +15,7 @@ use lab_runtime::machine::Time;
 use super::{Course, DirectedView, Lab, Shown, StepPhase};
 use crate::state::backend::Backend;
 
-/// A moment of a step's reel. Its shares are of the reel's length.
+/// A moment of a step's motion. Its shares are of that motion's length.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Position {
     pub frame: Rc<Frame>,
@@ -34,7 +34,7 @@ impl Shown {
         self.screen.unwrap_or_else(|| if now < self.run.ends_at() { scheduler.screen(now) } else { scheduler.length() })
     }
 
-    /// Leaves the reel if the cluster is no longer at its time.
+    /// Leaves the motion if the cluster is no longer at its time.
     pub(super) fn follow(&mut self, now: Time) {
         self.screen =
             self.screen.filter(|screen| self.scheduler.get().is_some_and(|scheduler| scheduler.time(*screen) == now));
@@ -47,7 +47,7 @@ impl Course {
     }
 
     /// Moves to the screen time that `to` computes from the present one. Returns whether that is before the ending.
-    pub(super) fn wind(&mut self, backend: &mut Backend, to: &dyn Fn(&StepScheduler, f64) -> f64) -> bool {
+    pub(super) fn seek_on_screen(&mut self, backend: &mut Backend, to: &dyn Fn(&StepScheduler, f64) -> f64) -> bool {
         let lesson = self.lesson.clone();
         let Some(shown) = self.shown_mut().filter(|shown| shown.phase != StepPhase::Ready) else { return false };
         let scheduler = shown.scheduler(&lesson);
@@ -75,7 +75,7 @@ impl Course {
             backend.seek(run.ends_at());
             return false;
         }
-        self.wind(backend, &|_, _| 0.0)
+        self.seek_on_screen(backend, &|_, _| 0.0)
     }
 
     /// Advances the run by `elapsed_ms` of screen time. Returns whether playback should continue, or `None` if the
@@ -85,7 +85,7 @@ impl Course {
         if shown.phase == StepPhase::Ready || shown.screen.is_none() && backend.now() >= shown.run.ends_at() {
             return Some(self.start_step_run(backend));
         }
-        Some(self.wind(backend, &|_, screen| screen + elapsed_ms))
+        Some(self.seek_on_screen(backend, &|_, screen| screen + elapsed_ms))
     }
 
     /// Returns `None` unless the cluster follows a run, and otherwise the pace while that is under way.
@@ -102,7 +102,7 @@ impl Course {
         let mut picture = shown.plan().draw(lesson, &self.progress, has_started);
         let mut position = Position { share: f64::from(u8::from(has_started)), ..Position::default() };
 
-        // The ending needs no reel, so that the result of a try appears quickly.
+        // The ending needs no scheduler, so that the result of a try appears quickly.
         if has_started && (shown.scheduler.get().is_some() || now < run.ends_at()) {
             let scheduler = shown.scheduler(lesson);
             position.share = shown.screen_at(lesson, now) / scheduler.length();
@@ -151,13 +151,15 @@ impl Lab {
 
     /// Moves to this `share` of the step's screen time.
     pub(crate) fn scrub_step(&self, share: f64) {
-        self.move_in_step(&|course, backend| _ = course.wind(backend, &|scheduler, _| share * scheduler.length()));
+        self.move_in_step(&|course, backend| {
+            _ = course.seek_on_screen(backend, &|scheduler, _| share * scheduler.length())
+        });
     }
 
     /// Moves to the next visible change, or to the previous one.
     pub(crate) fn step_through_changes(&self, is_later: bool) {
         self.move_in_step(&|course, backend| {
-            _ = course.wind(backend, &|scheduler, screen| scheduler.neighbour(screen, is_later))
+            _ = course.seek_on_screen(backend, &|scheduler, screen| scheduler.neighbour(screen, is_later))
         });
     }
 }

@@ -143,7 +143,7 @@ impl Lab {
     /// Shows the result of these `values` of the knobs. It counts as a try once the learner has finished setting them.
     pub(crate) fn set_knobs(&self, values: Vec<Value>, is_final: bool) {
         self.try_change(|state| {
-            state.redirect(|course, backend| {
+            state.change_step_run(|course, backend| {
                 if course.awaits_moment(&values) {
                     return course.show_try(backend, values, StepPhase::Ready).map(|()| false);
                 }
@@ -168,11 +168,11 @@ impl Lab {
     /// Plays the try with these `values`. If it `continues`, it has been the same as the run on screen until now.
     pub(crate) fn play_try(&self, values: Vec<Value>, continues: bool) {
         self.try_change(|state| {
-            state.redirect(|course, backend| {
+            state.change_step_run(|course, backend| {
                 let now = backend.now();
                 course.show_try(backend, values, StepPhase::Started)?;
                 Ok(if continues {
-                    course.wind(backend, &|scheduler, _| scheduler.screen(now))
+                    course.seek_on_screen(backend, &|scheduler, _| scheduler.screen(now))
                 } else {
                     course.start_step_run(backend)
                 })
