@@ -90,7 +90,8 @@ pub fn question_count(minutes: usize) -> usize {
 /// from `answers` alternate with quiz questions from `lessons` where possible. In the first half, subjects due for
 /// review get priority.
 ///
-/// If `lessons` contains the bank of [`cluster_quiz`], its chains are spread among those questions.
+/// If `lessons` contains the templates of [`cluster_quiz`], sequences of questions about one cluster are inserted at even
+/// intervals.
 pub fn select(lessons: &[Lesson], answers: &[Answer], options: &InterviewOptions) -> Vec<Turn> {
     let mut rng = Rng::with_seed(options.seed);
     let bank = lessons.iter().find(|lesson| lesson.name == cluster_quiz::NAME);

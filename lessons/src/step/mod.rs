@@ -13,7 +13,6 @@ mod draw;
 mod participants;
 pub mod places;
 mod plan;
-mod prediction;
 pub(crate) mod raw;
 pub(crate) mod read;
 mod run;
@@ -23,6 +22,7 @@ mod system;
 mod text;
 mod tiers;
 mod traffic;
+mod waiting_plan;
 mod wiring;
 
 pub use lab_picture::{marks, rows as picture};

@@ -14,7 +14,7 @@ use super::{
     Callout, Captions, MAX_COLUMNS, RowKind, StepSpec, draw, marks, of,
     participants::StepParticipants,
     picture::{Axis, Note, Picture, Tone},
-    system::SystemHistory,
+    system::ApplicationEvents,
     text::with_event,
     tiers::{self, TiersOutline},
 };
@@ -35,7 +35,7 @@ pub struct Opening {
     pub(super) view: ClusterView,
     /// The number of the first event that belongs to the step.
     pub(super) since: u64,
-    pub(super) system: SystemHistory,
+    pub(super) system: ApplicationEvents,
     /// At each time, the values of the step's plots and bands in their order.
     pub(super) samples: Vec<(Time, Vec<Value>)>,
 }
@@ -112,7 +112,7 @@ impl Opening {
             variables: progress.variables(lesson),
             view: progress.evidence.view().clone(),
             since: progress.evidence.seen(),
-            system: SystemHistory::default(),
+            system: ApplicationEvents::default(),
             samples: Vec::new(),
         }
     }

@@ -75,8 +75,8 @@ const SCENES: [&str; 11] = [
 /// The most values that a knob's range may have.
 const MAX_VALUES: i64 = 100;
 
-/// Returns `names` with the variables that only directed steps have: their knobs and, if `has_events`, the fields of
-/// the events in their callouts and messages.
+/// Returns `names` and the names of the knobs. With `has_events`, also adds the event fields that callouts and messages
+/// can use.
 pub(crate) fn variables(lesson: &RawLesson, names: &[String], has_events: bool) -> Vec<String> {
     let mut all = names.to_vec();
     all.extend(lesson.steps.iter().flat_map(|step| &step.knobs).map(|knob| knob.name.get_ref().clone()));

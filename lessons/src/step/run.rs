@@ -9,7 +9,7 @@ use lab_sim::{
     sim::{Scenario, World, timeline},
 };
 
-use super::{Opening, Plan, StepSpec, of, pictured_step, system::SystemHistory};
+use super::{Opening, Plan, StepSpec, of, pictured_step, system::ApplicationEvents};
 use crate::{
     format::{fill::Variables, model::Lesson},
     run::{fork, fork::Reveal, progress::Progress},
@@ -158,7 +158,7 @@ impl StepRun {
         let spec = opening.spec(lesson);
         moment.progress.observe(lesson, &moment.world.view(), []);
         if spec.subject.iter().any(|row| row.starts_with(system::ROW)) {
-            opening.system = SystemHistory::until(&moment);
+            opening.system = ApplicationEvents::until(&moment);
         }
         if opening.needs_samples(lesson) {
             sample(lesson, &premise, &moment.world, &mut opening);

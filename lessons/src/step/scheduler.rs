@@ -31,7 +31,7 @@ use lab_runtime::{
     view::{ClusterView, Deadline},
 };
 
-use self::{ends::Context, stops::PinSlide};
+use self::{ends::ScheduleInput, stops::PinSlide};
 use super::{
     StepRun,
     picture::{Body, Messages, Picture},
@@ -88,7 +88,7 @@ impl StepScheduler {
     pub fn new(lesson: &Lesson, run: &StepRun) -> Self {
         let entries = trace::entries(run);
         let samples = samples::draw(lesson, run, &entries);
-        let pending_flights = Context::new(lesson, run, &entries, &samples).pending_flights();
+        let pending_flights = ScheduleInput::new(lesson, run, &entries, &samples).pending_flights();
 
         let view = run.ending.progress.evidence.view();
         let named = |id| (id, run.plan.actor(lesson, view, &Place::Node(id)).name);

@@ -7,14 +7,14 @@ use super::run::Moment;
 
 /// It is empty on a live cluster, which runs no applications.
 #[derive(Clone, Debug, Default)]
-pub(super) struct SystemHistory {
+pub(super) struct ApplicationEvents {
     /// The relevant events, each with its number in the run.
     pub events: Vec<(u64, Event)>,
     /// Each producer's name, with a topic that it sends to.
     pub writes: Vec<(String, String)>,
 }
 
-impl SystemHistory {
+impl ApplicationEvents {
     pub fn until(ending: &Moment) -> Self {
         let numbered = (0..).zip(ending.world.events_since(0));
         let events =

@@ -14,7 +14,7 @@ use crate::{
     state::{
         context::use_lab,
         embedding::Embedding,
-        lab::{CourseView, Snapshot, Span},
+        lab::{OpenLessonView, Snapshot, Span},
         ui::Ui,
     },
     views::{
@@ -86,7 +86,7 @@ pub(crate) fn header(title: &str, address: &str) -> Html {
     }
 }
 
-fn step_picture(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>, lesson: &Lesson, course: &CourseView) -> Html {
+fn step_picture(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>, lesson: &Lesson, course: &OpenLessonView) -> Html {
     let about = course.about.clone().unwrap_or_else(|| ui.partition.clone());
     let Some(view) = &course.directed else {
         let highlights = course.scene.highlights.clone();
@@ -104,7 +104,7 @@ fn step_picture(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>, lesson: &Lesson, course: &
 }
 
 /// Renders the step's text, and beside it the explanation once the step `is_over`.
-fn step_text(lesson: &Lesson, course: &CourseView, is_over: bool) -> Html {
+fn step_text(lesson: &Lesson, course: &OpenLessonView, is_over: bool) -> Html {
     let captions = Captions::of(lesson, course.step);
     let view = course.directed.as_ref();
     let variables = view.map_or(&course.variables, |view| &view.variables);

@@ -21,7 +21,7 @@ pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-
                          new-controller add-controller remove-controller format-controller \
                          remote-storage produce producer hold-markers release-markers configure load topics create-topic admin play wait until help";
 
-/// Returns the list of commands.
+/// Returns the console's help text for all commands.
 pub fn commands() -> String {
     format!("{TOOLS}\n{ACTION_HELP}\n{WAITS}")
 }
@@ -80,12 +80,11 @@ pub(crate) fn with_names(view: &ClusterView, command: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use lab_runtime::{
         command::ConsumerCommand,
         view::{ClientView, ConsumerView},
     };
+    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -187,7 +187,7 @@ pub(super) fn nodes_of(action: &Action, view: &ClusterView) -> Vec<NodeId> {
     }
 }
 
-/// Returns the partition that the step's first record went to, or the first one of a topic that it created.
+/// Returns the partition of the step's first record, or else the first partition of a topic that the step created.
 fn written_partition(actions: &[Performed], facts: &[Fact]) -> Option<TopicPartition> {
     actions.iter().find_map(|performed| match &performed.action {
         Action::Produce { topic, value, .. } => {

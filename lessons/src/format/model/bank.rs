@@ -68,7 +68,7 @@ pub(crate) struct Chain {
     pub links: Vec<Link>,
 }
 
-/// The questions about one kind of diagnosis.
+/// The sequence of questions that "Quiz me" asks when the cluster has one of `problems`.
 #[derive(Clone, Debug)]
 pub(crate) struct DiagnosisChain {
     pub problems: Vec<String>,

@@ -10,10 +10,10 @@ use lab_picture::{
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::trace::EventKind;
 
-use super::{PendingFlight, ends::Context, samples::Sample, trace::Entry};
+use super::{PendingFlight, ends::ScheduleInput, samples::Sample, trace::Entry};
 use crate::step::picture::{Body, Tone};
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     /// Returns the frame of `entry`, if it is a Metadata request or response of a producer that knows no leader yet.
     /// Later ones only refresh what the picture already shows.
     pub(super) fn first_metadata(&self, row: usize, entry: &Entry<'_>) -> Option<Transfer> {

@@ -28,7 +28,7 @@ use crate::{
 /// The most arrivals on a shelf that are drawn as flights. With more, all become pulses.
 const MAX_SHELF_TRANSFERS: usize = 14;
 
-pub(super) struct Context<'a> {
+pub(super) struct ScheduleInput<'a> {
     pub lesson: &'a Lesson,
     pub run: &'a StepRun,
     pub entries: &'a [Entry<'a>],
@@ -37,7 +37,7 @@ pub(super) struct Context<'a> {
     pub about: TopicPartition,
 }
 
-impl<'a> Context<'a> {
+impl<'a> ScheduleInput<'a> {
     pub fn new(lesson: &'a Lesson, run: &'a StepRun, entries: &'a [Entry<'a>], samples: &'a [Sample]) -> Self {
         let about = run.premise.progress.about(lesson).unwrap_or_default();
         Self { lesson, run, entries, samples, about }

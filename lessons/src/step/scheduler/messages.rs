@@ -8,7 +8,7 @@ use lab_picture::{
 };
 use lab_runtime::{machine::Time, trace::EventKind};
 
-use super::{PendingFlight, Reveal, ends::Context, samples::Sample, trace::Entry};
+use super::{PendingFlight, Reveal, ends::ScheduleInput, samples::Sample, trace::Entry};
 use crate::step::{
     marks,
     picture::{Body, Heading, Hop, Messages, Row, Tone},
@@ -17,7 +17,7 @@ use crate::step::{
     plan::Source,
 };
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     /// Returns a flight for each event that a row of messages declares.
     pub(super) fn hops(&self) -> Vec<PendingFlight> {
         let mut pending_flights = Vec::new();

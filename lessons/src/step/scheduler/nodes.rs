@@ -11,7 +11,7 @@ use lab_runtime::trace::EventKind;
 
 use super::{
     PendingFlight,
-    ends::{Context, tile_of},
+    ends::{ScheduleInput, tile_of},
     records::carrying,
     trace::Entry,
 };
@@ -24,7 +24,7 @@ use crate::step::{
 /// A channel with its sender and receiver, and whether the frame causes or reports an error.
 type Kind = (Channel, NodeId, NodeId, bool);
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     pub(super) fn add_between_nodes(&self, pending_flights: &mut Vec<PendingFlight>) {
         for (row, planned) in self.run.plan.rows.iter().enumerate() {
             let Source::Nodes(selection) = &planned.source else { continue };

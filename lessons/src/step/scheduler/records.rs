@@ -12,7 +12,7 @@ use lab_runtime::trace::{Event, EventKind, GroupEvent, PipelineEvent, RecordPrev
 
 use super::{
     PendingFlight, Reveal,
-    ends::{Context, tile_of},
+    ends::{ScheduleInput, tile_of},
     trace::Entry,
 };
 use crate::step::{
@@ -23,7 +23,7 @@ use crate::step::{
     plan::Source,
 };
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     pub(super) fn add_records(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let event = entry.event;
         let flights = match (&event.kind, &entry.received) {

@@ -12,7 +12,7 @@ use lab_runtime::trace::{EventKind, PipelineEvent, RecordPreview, TieredChange};
 
 use super::{
     PendingFlight,
-    ends::{Context, tile_of},
+    ends::{ScheduleInput, tile_of},
     records::carrying,
     trace::Entry,
 };
@@ -24,7 +24,7 @@ use crate::{
 /// The most records in a response that is routine. With more, its receiver is catching up.
 const ROUTINE_RECORDS: i64 = 2;
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     pub(super) fn add_scene(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let Some(scene) = self.run.plan.rows.iter().find_map(|row| match row.source {
             Source::Scene(scene) => Some(scene),

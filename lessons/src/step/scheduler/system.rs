@@ -14,7 +14,7 @@ use lab_runtime::trace::{EventKind, GroupEvent, MessageChange, PipelineEvent, Re
 
 use super::{
     PendingFlight,
-    ends::{Context, tile_of},
+    ends::{ScheduleInput, tile_of},
     records::carrying,
     trace::Entry,
 };
@@ -25,12 +25,12 @@ use crate::step::{
 
 /// One event, with the system as it is drawn afterwards.
 struct EventInSystem<'a> {
-    cx: &'a Context<'a>,
+    cx: &'a ScheduleInput<'a>,
     entry: &'a Entry<'a>,
     system: &'a System,
 }
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     pub(super) fn add_system(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         for row in &self.after(entry.event.at).picture.rows {
             let Body::System(system) = &row.body else { continue };

@@ -15,7 +15,7 @@ use lab_runtime::{
 
 use super::{
     PendingFlight,
-    ends::{Context, tile_of},
+    ends::{ScheduleInput, tile_of},
     records::carrying,
     trace::Entry,
 };
@@ -26,13 +26,13 @@ use crate::step::{
 
 /// One event, with the tiers and the cluster as they are afterwards.
 struct EventInTiers<'a> {
-    cx: &'a Context<'a>,
+    cx: &'a ScheduleInput<'a>,
     entry: &'a Entry<'a>,
     tiers: &'a Tiers,
     view: &'a ClusterView,
 }
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     pub(super) fn add_tiers(&self, entry: &Entry<'_>, pending_flights: &mut Vec<PendingFlight>) {
         let sample = self.after(entry.event.at);
         for row in &sample.picture.rows {

@@ -13,7 +13,7 @@ use crate::{
     base::icon::Glyph,
     state::{
         context::use_lab,
-        lab::{ActiveQuestion, CourseView, Lab, StepPhase, Verdict},
+        lab::{ActiveQuestion, Lab, OpenLessonView, StepPhase, Verdict},
         path::{self, NextLink},
         saved::{SavedPosition, SavedProgress},
     },
@@ -25,7 +25,7 @@ const RUN: &str = "Run the cluster";
 
 #[derive(Properties, PartialEq)]
 pub(super) struct ActionProps {
-    pub course: Rc<CourseView>,
+    pub course: Rc<OpenLessonView>,
     pub playing: bool,
     pub is_summary: bool,
 }
@@ -100,7 +100,7 @@ impl Primary {
 
     /// Returns what the primary button does on the summary shown at the end of a lesson. If the learner did not pass,
     /// the button restarts the lesson. Otherwise it leads on along the learner's path.
-    fn after(course: &CourseView) -> Self {
+    fn after(course: &OpenLessonView) -> Self {
         if course.passed { Self::Go(path::after_lesson(&SavedProgress::load(), &course.name)) } else { Self::Restart }
     }
 
@@ -122,7 +122,7 @@ impl Primary {
     }
 
     /// Whether a key must lead to the question instead. An ordering has an answer before the learner has given one.
-    fn asks(&self, course: &CourseView) -> bool {
+    fn asks(&self, course: &OpenLessonView) -> bool {
         let kind = course.active.as_ref().and_then(|active| active.question.as_ref().ok()).map(|it| it.kind);
         *self == Self::Choose || *self == Self::LockIn && kind == Some(Kind::Order)
     }
@@ -262,7 +262,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
 }
 
 /// Renders the buttons for those moves that have no button in the scene.
-pub(super) fn offers(lab: &Lab, course: &CourseView) -> Html {
+pub(super) fn offers(lab: &Lab, course: &OpenLessonView) -> Html {
     let (offers, latest) = (&course.scene.offers, course.scene.reply.as_ref());
     let button = |(index, label): &(usize, String)| {
         let (lab, index) = (lab.clone(), *index);

@@ -5,11 +5,11 @@ use yew::prelude::*;
 
 use super::{action::offers, pane::goals, reply::reply};
 use crate::{
-    state::lab::{CourseView, Lab},
+    state::lab::{Lab, OpenLessonView},
     views::widgets::markdown::formatted,
 };
 
-pub(super) fn task(lab: &Lab, lesson: &Lesson, course: &CourseView) -> Html {
+pub(super) fn task(lab: &Lab, lesson: &Lesson, course: &OpenLessonView) -> Html {
     let step = lesson.steps.get(course.step);
     let instruction = step.and_then(|step| lesson.words.label(&format!("step.{}", step.name), "instruction"));
     html! {

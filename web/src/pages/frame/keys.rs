@@ -6,7 +6,7 @@ use super::{
     action::{MAIN_BUTTON, element, exists},
     question::{self, QUESTION},
 };
-use crate::state::lab::{CourseView, Lab};
+use crate::state::lab::{Lab, OpenLessonView};
 
 /// The keys and their descriptions, for the help dialog.
 pub(crate) const KEYS: [(&str, &str); 5] = [
@@ -27,7 +27,7 @@ const USES_ENTER: &str = "a[href], button, summary, [role=button], form :is(inpu
 const UNCHOSEN: &str = ".ls-pane .choices [type=radio]:not(:checked)";
 
 /// Performs the lesson's meaning of the key. `target` is the focused element. Returns `false` if it has none there.
-pub(crate) fn handle(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, course: &CourseView) -> bool {
+pub(crate) fn handle(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, course: &OpenLessonView) -> bool {
     let is_in = |selector: &str| target.is_some_and(|it| matches!(it.closest(selector), Ok(Some(_))));
     let is_on_question = target.is_some_and(|it| it.matches(QUESTION).unwrap_or(false));
     let span = course.directed.as_ref().filter(|view| !view.is_altered).and_then(|view| view.span);

@@ -6,7 +6,7 @@ use gloo::{events::EventListener, utils::history};
 use lab_lessons::{Lesson, markdown, step};
 use yew::prelude::*;
 
-use crate::state::{context::use_lab, lab::CourseView, saved::SavedProgress};
+use crate::state::{context::use_lab, lab::OpenLessonView, saved::SavedProgress};
 
 /// Returns a step's number, with its heading unless that needs the step's own values.
 pub(super) fn step_name(lesson: &Lesson, step: usize) -> String {
@@ -48,7 +48,7 @@ pub(super) fn Steps(props: &StepsProps) -> Html {
 
 /// Gives each visited step an entry in the browser's history. The address stays that of the lesson.
 #[hook]
-pub(super) fn use_history(course: &CourseView) {
+pub(super) fn use_history(course: &OpenLessonView) {
     let lab = use_lab();
     let is_first = use_mut_ref(|| true);
     let can_return = !course.is_incident && !lab.is_live();

@@ -19,7 +19,7 @@ use crate::{
     pages::site::path_place,
     state::{
         context::{use_click, use_lab},
-        lab::{CourseView, Lab, StepPhase},
+        lab::{Lab, OpenLessonView, StepPhase},
         saved::SavedProgress,
         ui::{Dialog, UiAction},
     },
@@ -31,7 +31,7 @@ use crate::{
 
 #[derive(Properties, PartialEq)]
 pub(super) struct PaneProps {
-    pub course: Rc<CourseView>,
+    pub course: Rc<OpenLessonView>,
     pub playing: bool,
     /// Which simulation run the diagram shows. A lesson's summary compares two prepared runs, and this is the index (0
     /// or 1) of the one that the learner is watching. `None` means the learner's own run.
@@ -100,11 +100,11 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
 
 /// Returns the label for the learner's position in the lesson, such as "Step 2 of 6". In a troubleshooting lesson, it
 /// is just "Incident".
-pub(super) fn place(course: &CourseView) -> String {
+pub(super) fn place(course: &OpenLessonView) -> String {
     if course.is_incident { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
 }
 
-fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
+fn step(lesson: &Lesson, course: &OpenLessonView, pointed: Option<&Part>) -> Html {
     let Some(step) = lesson.steps.get(course.step) else { return Html::default() };
     let (key, words, mut prose) =
         (format!("step.{}", step.name), &lesson.words, Prose::new(course, &course.variables, pointed));
@@ -129,7 +129,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
 }
 
 /// Renders a prediction that was answered earlier. It is not asked again, because the cluster has changed since.
-fn stored_answer(lesson: &Lesson, course: &CourseView, kind: &StepKind) -> Html {
+fn stored_answer(lesson: &Lesson, course: &OpenLessonView, kind: &StepKind) -> Html {
     let StepKind::Predict(quiz) = kind else { return Html::default() };
     let Some((given, is_right)) = course.answer.as_ref().filter(|(given, _)| !given.is_empty()) else {
         return html! { <p>{ "You have answered this question." }</p> };
@@ -161,7 +161,7 @@ fn tools(lab: &Lab, is_new: bool, share: Callback<MouseEvent>) -> Html {
 }
 
 /// Renders the ways out of a step: testing out of a lesson that has just begun, or replaying the step.
-fn more(lab: &Lab, course: &CourseView, can_test_out: bool) -> Html {
+fn more(lab: &Lab, course: &OpenLessonView, can_test_out: bool) -> Html {
     let lab = lab.clone();
     html! {
         if course.scene.can_replay {
@@ -174,7 +174,7 @@ fn more(lab: &Lab, course: &CourseView, can_test_out: bool) -> Html {
 
 /// Renders the checklist of the lesson's goals and whether each is met. If `is_shown` is false, the list is present
 /// only for screen readers.
-pub(super) fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
+pub(super) fn goals(lesson: &Lesson, course: &OpenLessonView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
         let key = format!("goal.{}", goal.name);
         let label = formatted(&course.variables.fill(lesson.words.heading(&key)));

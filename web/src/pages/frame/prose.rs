@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::{
     base::icon::Glyph,
-    state::{lab::CourseView, model::key::KeyStyle},
+    state::{lab::OpenLessonView, model::key::KeyStyle},
     views::widgets::{
         markdown::{formatted_with, paragraph_with},
         text::{linked, split_suffix, unbroken},
@@ -22,7 +22,7 @@ pub(super) struct Prose<'a> {
 }
 
 impl<'a> Prose<'a> {
-    pub(super) fn new(course: &'a CourseView, variables: &'a Variables, pointed: Option<&'a Part>) -> Self {
+    pub(super) fn new(course: &'a OpenLessonView, variables: &'a Variables, pointed: Option<&'a Part>) -> Self {
         Self { variables, pointed, explained: Vec::new(), familiar: &course.familiar_terms }
     }
 

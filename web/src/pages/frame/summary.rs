@@ -19,7 +19,7 @@ use crate::{
         challenge,
         context::use_lab,
         driver,
-        lab::{CourseView, DirectedView, Lab},
+        lab::{DirectedView, Lab, OpenLessonView},
     },
     views::{
         quiz::{Layout, QuestionForm, Questions},
@@ -32,7 +32,7 @@ use crate::{
 
 #[derive(Properties, PartialEq)]
 pub(super) struct SummaryProps {
-    pub course: Rc<CourseView>,
+    pub course: Rc<OpenLessonView>,
     pub watching: Option<usize>,
 }
 
@@ -97,7 +97,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
 }
 
 /// Renders the learner's own successful try with its way into the Sandbox, and the steps with a wrong answer.
-fn results(lab: &Lab, lesson: &Lesson, course: &CourseView, view: &DirectedView) -> Html {
+fn results(lab: &Lab, lesson: &Lesson, course: &OpenLessonView, view: &DirectedView) -> Html {
     let missed = |&step: &usize| {
         let lab = lab.clone();
         html! { <button class="ui-quiet" onclick={move |_| lab.go_to_step(step)}>{ step_name(lesson, step) }</button> }

@@ -12,7 +12,7 @@ use crate::{
     base::{hooks::use_heading, icon::Glyph},
     state::{
         context::{use_click, use_lab},
-        lab::{Place, Snapshot},
+        lab::{InterviewScreen, Snapshot},
         ui::{Ui, UiAction},
     },
     views::{
@@ -26,7 +26,9 @@ use crate::{
 #[component]
 pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
     let heading = use_heading();
-    let Place::Asking { topic, says, active, sure, scene, .. } = &interview.place else { return Html::default() };
+    let InterviewScreen::Asking { topic, says, active, sure, scene, .. } = &interview.place else {
+        return Html::default();
+    };
     let is_computed = scene.is_some() || active.question.as_ref().is_ok_and(|question| question.source.is_none());
     html! {
         <article class="ui-card iv-card">
@@ -43,9 +45,9 @@ pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
 pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
     let (lab, section, close) = (use_lab(), use_node_ref(), use_click(|| UiAction::Inspect(false)));
     let place = snapshot.interview.as_ref().map(|interview| &interview.place);
-    let is_showing = matches!(place, Some(Place::Asking { showing: true, .. }));
-    let is_watching = matches!(place, Some(Place::Asking { active, .. }) if active.is_watching());
-    let is_locked = matches!(place, Some(Place::Asking { active, .. }) if !active.is_open());
+    let is_showing = matches!(place, Some(InterviewScreen::Asking { showing: true, .. }));
+    let is_watching = matches!(place, Some(InterviewScreen::Asking { active, .. }) if active.is_watching());
+    let is_locked = matches!(place, Some(InterviewScreen::Asking { active, .. }) if !active.is_open());
     let last_locked = use_mut_ref(|| false);
     let was_locked = last_locked.replace(is_locked);
     use_effect_with((is_showing, section.clone()), move |(is_showing, section)| {
@@ -61,7 +63,9 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
             let _ = button.focus();
         }
     });
-    let Some(Place::Asking { active, scene: Some((scene, partition)), .. }) = place else { return Html::default() };
+    let Some(InterviewScreen::Asking { active, scene: Some((scene, partition)), .. }) = place else {
+        return Html::default();
+    };
     let partition = partition.as_ref().unwrap_or(&ui.partition).clone();
     let has_events = active.question.as_ref().is_ok_and(|question| !question.reveal.actions.is_empty());
     let toggle = lab.clone();

@@ -19,7 +19,7 @@ use crate::{
     pages::{design::exercise_links, site::SiteHeader},
     state::{
         context::use_lab,
-        lab::{InterviewView, Place, Snapshot},
+        lab::{InterviewScreen, InterviewView, Snapshot},
         saved::InterviewAttempt,
         ui::Ui,
     },
@@ -43,20 +43,22 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
     // Each question starts with fresh form state.
     let key = format!("{}-{}-{}", interview.attempt.at, interview.attempt.second, interview.attempt.item().is_some());
     let (question, has_scene) = match &interview.place {
-        Place::Choosing => {
+        InterviewScreen::Choosing => {
             return page(html! { <><setup::Setup {interview} />{ system_design() }</> }, false);
         }
-        Place::Done if interview.review.is_some() => return html! { <BackToReport /> },
-        Place::Done if interview.is_kept => {
+        InterviewScreen::Done if interview.review.is_some() => return html! { <BackToReport /> },
+        InterviewScreen::Done if interview.is_kept => {
             return page(html! { <><report::Report {interview} />{ system_design() }</> }, false);
         }
-        Place::Done => return page(html! { <><results::Results {interview} />{ system_design() }</> }, false),
-        Place::Open(id) => (
+        InterviewScreen::Done => {
+            return page(html! { <><results::Results {interview} />{ system_design() }</> }, false);
+        }
+        InterviewScreen::Open(id) => (
             html! { <open::OpenQuestion {key} id={id.clone()} interview={interview.clone()} /> },
             interview.step.is_some(),
         ),
-        Place::Unavailable => (html! { <Unavailable {key} interview={interview.clone()} /> }, false),
-        Place::Asking { scene, .. } => {
+        InterviewScreen::Unavailable => (html! { <Unavailable {key} interview={interview.clone()} /> }, false),
+        InterviewScreen::Asking { scene, .. } => {
             (html! { <computed::ComputedQuestion {key} interview={interview.clone()} /> }, scene.is_some())
         }
     };

@@ -22,10 +22,10 @@ use crate::{
 pub(crate) type GradedRound = (RoundReport, Option<Session>);
 
 /// A run in progress. Dropping it stops the program.
-pub(crate) struct Grading(Rc<Shared>);
+pub(crate) struct Grading(Rc<RunControl>);
 
 #[derive(Default)]
-struct Shared {
+struct RunControl {
     is_stopped: Cell<bool>,
     runtime: RefCell<Option<Script>>,
 }
@@ -38,7 +38,7 @@ impl Grading {
         seed: u64,
         on_round: impl Fn(Result<GradedRound, String>) + 'static,
     ) -> Self {
-        let shared = Rc::new(Shared::default());
+        let shared = Rc::new(RunControl::default());
         let grading = Self(Rc::clone(&shared));
         spawn_local(async move {
             let mut is_broken = false;
@@ -67,7 +67,7 @@ impl Drop for Grading {
     }
 }
 
-impl Shared {
+impl RunControl {
     async fn run_round(
         &self,
         challenge: &Challenge,

@@ -9,7 +9,7 @@ const MAX_PIECES: usize = 2000;
 const BYTES_PER_LINE: usize = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum TokenKind {
     /// Ordinary text. In JSON: punctuation and names.
     Plain,
     String,
@@ -20,15 +20,15 @@ pub(crate) enum Kind {
 }
 
 /// Splits `text` into pieces to highlight. Lines and tabs are kept, and other hidden characters become escapes.
-pub(crate) fn pieces(text: &str, is_json: bool) -> Vec<(Kind, String)> {
-    let (mut pieces, mut rest) = (Vec::<(Kind, String)>::new(), text);
+pub(crate) fn pieces(text: &str, is_json: bool) -> Vec<(TokenKind, String)> {
+    let (mut pieces, mut rest) = (Vec::<(TokenKind, String)>::new(), text);
     while !rest.is_empty() {
-        let (kind, length) = if is_json { token(rest) } else { (Kind::Plain, rest.len()) };
+        let (kind, length) = if is_json { token(rest) } else { (TokenKind::Plain, rest.len()) };
         for character in rest[..length].chars() {
             let is_escaped = is_hidden(character) && !matches!(character, '\n' | '\t');
             let kind = match () {
-                () if pieces.len() >= MAX_PIECES => Kind::Plain,
-                () if is_escaped => Kind::Escape,
+                () if pieces.len() >= MAX_PIECES => TokenKind::Plain,
+                () if is_escaped => TokenKind::Escape,
                 () => kind,
             };
             if pieces.last().is_none_or(|(last, _)| *last != kind) {
@@ -46,7 +46,7 @@ pub(crate) fn pieces(text: &str, is_json: bool) -> Vec<(Kind, String)> {
 }
 
 /// Returns the kind and length of the first token of `json`, which is not empty and may be truncated.
-fn token(json: &str) -> (Kind, usize) {
+fn token(json: &str) -> (TokenKind, usize) {
     let is_structure = |c: char| "{}[]:, \n".contains(c);
     if json.starts_with('"') {
         let mut is_escaped = true;
@@ -56,11 +56,11 @@ fn token(json: &str) -> (Kind, usize) {
             !was_escaped && byte == b'"'
         });
         let end = end.map_or(json.len(), |end| end + 1);
-        (if json[end..].starts_with(':') { Kind::Plain } else { Kind::String }, end)
+        (if json[end..].starts_with(':') { TokenKind::Plain } else { TokenKind::String }, end)
     } else if json.starts_with(is_structure) {
-        (Kind::Plain, 1)
+        (TokenKind::Plain, 1)
     } else {
-        (Kind::Literal, json.find(is_structure).unwrap_or(json.len()))
+        (TokenKind::Literal, json.find(is_structure).unwrap_or(json.len()))
     }
 }
 
@@ -88,11 +88,11 @@ mod tests {
     #[test]
     fn json_is_highlighted_without_a_change() {
         let expected = [
-            (Kind::Plain, "{\"a\\\"\": "),
-            (Kind::Literal, "9007199254740993"),
-            (Kind::Plain, ", \"b\": "),
-            (Kind::String, "\"é"),
-            (Kind::Escape, "\\u202e"),
+            (TokenKind::Plain, "{\"a\\\"\": "),
+            (TokenKind::Literal, "9007199254740993"),
+            (TokenKind::Plain, ", \"b\": "),
+            (TokenKind::String, "\"é"),
+            (TokenKind::Escape, "\\u202e"),
         ];
         let found = pieces("{\"a\\\"\": 9007199254740993, \"b\": \"é\u{202e}", true);
         assert_eq!(found, expected.map(|(kind, text)| (kind, text.to_owned())));

@@ -13,7 +13,7 @@ pub(crate) struct Explanation<'a> {
     pub violation: Option<&'a Violation>,
     /// The steps of the violation, or else the round's faults.
     pub steps: Vec<Step>,
-    /// The index of the record that the explanation follows.
+    /// The index of the record whose history is explained.
     pub record: Option<usize>,
     /// The write of the followed record, if Kafka appended the record but no longer has it.
     lost_write: Option<&'a Event>,

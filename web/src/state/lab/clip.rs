@@ -4,7 +4,7 @@ use lab_common::id::TopicPartition;
 use lab_lessons::{Lesson, step};
 use lab_runtime::{machine::Time, trace::EventKind};
 
-use super::{Ctx, Lab, State, course::Course, run_until::RunTarget};
+use super::{Ctx, Lab, State, course::OpenLesson, run_until::RunTarget};
 use crate::state::{
     backend::{Backend, Session, Sim},
     embedding::{Clip, Content},
@@ -20,8 +20,8 @@ const AFTERMATH_MS: u64 = 15_000;
 pub(crate) type Span = (Time, Time);
 
 impl State {
-    /// Limits a clip's motion to the partitions that can be its subject: `open`, and those whose leader changes. Its
-    /// motion is scheduled before any picture has reported a focus.
+    /// Animates only `open` and the partitions whose leader changes. They are chosen here, because a clip's motion is
+    /// scheduled before its first render.
     fn limit_motion(&mut self, open: &TopicPartition, (start, end): Span) {
         let now = self.backend.now();
         self.backend.run_until(end.max(now));
@@ -63,13 +63,20 @@ impl Lab {
             let (sim, _) = Sim::before_step(&lesson, &step_name)?;
             let backend = Backend::Sim(Box::new(sim));
             let span = (backend.now(), backend.now().plus_ms(AFTERMATH_MS));
-            return Ok((Self::with_course(Course::new(ctx, lesson, &backend), backend).ending_at(span.1, true), span));
+            return Ok((
+                Self::with_course(OpenLesson::new(ctx, lesson, &backend), backend).ending_at(span.1, true),
+                span,
+            ));
         }
         let (course, backend) = if step::pictured_step(&lesson, index) == index {
-            let (backend, course) = Course::playing(ctx, lesson, index)?;
+            let (backend, course) = OpenLesson::playing(ctx, lesson, index)?;
             (course, backend)
         } else {
-            Course::of_directed(ctx, lesson, SavedPosition { step_name: Some(step_name), ..SavedPosition::default() })?
+            OpenLesson::of_directed(
+                ctx,
+                lesson,
+                SavedPosition { step_name: Some(step_name), ..SavedPosition::default() },
+            )?
         };
         let span = course.span().ok_or("the step has no picture")?;
         let is_over = backend.now() >= span.1;
@@ -117,7 +124,7 @@ impl Lab {
 
     /// Pauses the clip at the time `to`.
     pub(crate) fn seek_in_clip(&self, to: Time) {
-        if self.read(|state| state.course.as_ref().is_some_and(Course::has_step_run)) {
+        if self.read(|state| state.course.as_ref().is_some_and(OpenLesson::has_step_run)) {
             return self.seek_in_step(to);
         }
         self.play(false);

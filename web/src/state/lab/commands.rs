@@ -8,7 +8,7 @@ use lab_runtime::{machine::Time, view::Action};
 use super::{
     Lab, Mode, State,
     baseline::{MAX_BLOCKING_MS, check_setting},
-    course::Course,
+    course::OpenLesson,
     quiz::Quiz,
     run_until::RunTarget,
     what_if::WhatIf,
@@ -169,7 +169,7 @@ impl Lab {
         self.read(|state| state.course.as_ref().map(|course| course.lesson().clone()))
     }
 
-    pub(super) fn change_course(&self, change: impl FnOnce(&mut Course)) {
+    pub(super) fn change_course(&self, change: impl FnOnce(&mut OpenLesson)) {
         self.change(|state| state.course.as_mut().map(change));
     }
 
@@ -244,19 +244,19 @@ impl Lab {
     /// Rewinds the cluster to the start of the current lesson step and pauses, so that the learner can try the step
     /// again. The previous attempt remains as a separate branch of the simulation's history.
     pub(crate) fn replay_step(&self) {
-        self.rewind(Course::replay_step);
+        self.rewind(OpenLesson::replay_step);
     }
 
     pub(crate) fn undo_move(&self) {
-        self.rewind(Course::undo_move);
+        self.rewind(OpenLesson::undo_move);
     }
 
     /// Lets the learner continue a lesson that was judged lost.
     pub(crate) fn dismiss_review(&self) {
-        self.change_course(Course::dismiss_review);
+        self.change_course(OpenLesson::dismiss_review);
     }
 
-    fn rewind(&self, rewind: fn(&mut Course, &mut Backend) -> Result<bool, String>) {
+    fn rewind(&self, rewind: fn(&mut OpenLesson, &mut Backend) -> Result<bool, String>) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
                 && rewind(course, &mut state.backend)?
@@ -314,7 +314,7 @@ impl Lab {
 
     /// Jumps to the end of the outcome that is being played.
     pub(crate) fn skip_demonstration(&self) {
-        if self.read(|state| state.course.as_ref().is_some_and(Course::is_showing_step_run)) {
+        if self.read(|state| state.course.as_ref().is_some_and(OpenLesson::is_showing_step_run)) {
             return self.scrub_step(1.0);
         }
         self.change(|state| {
@@ -331,7 +331,7 @@ impl Lab {
     /// compares. Does nothing at other times.
     pub fn back_to_my_run(&self) {
         self.stop_watching();
-        let back = self.0.state.borrow_mut().course.as_mut().and_then(Course::end_demonstration);
+        let back = self.0.state.borrow_mut().course.as_mut().and_then(OpenLesson::end_demonstration);
         if let Some((branch, at)) = back {
             self.switch(branch);
             self.seek(at);

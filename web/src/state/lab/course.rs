@@ -17,7 +17,7 @@ use super::{
     directed::{DirectedView, StepPlayer},
     moves::Moves,
     question::Offered,
-    steps::{StepView, Stepper},
+    steps::{StepProgress, StepView},
 };
 use crate::state::{
     backend::{Backend, Session, Sim},
@@ -26,7 +26,7 @@ use crate::state::{
 };
 
 /// A lesson and the learner's progress in it. Its steps are run in `steps.rs`, and its questions in `question.rs`.
-pub struct Course {
+pub struct OpenLesson {
     pub(super) ctx: Ctx,
     pub(super) lesson: Rc<Lesson>,
     pub(super) progress: Progress,
@@ -56,7 +56,7 @@ pub struct Course {
     familiar_terms: Rc<[&'static str]>,
     /// The learner's position in the lesson, as last saved to storage.
     left: SavedPosition,
-    pub(super) stepper: Stepper,
+    pub(super) steps: StepProgress,
     pub(super) moves: Moves,
     pub(super) demonstration: Option<Demonstration>,
     alert: Option<Rc<AlertTest>>,
@@ -74,7 +74,7 @@ pub(crate) struct AlertTest {
 /// The state of the current lesson as the page renders it: the title, the current step, the goals and the quiz
 /// question.
 #[derive(Clone, PartialEq)]
-pub struct CourseView {
+pub struct OpenLessonView {
     pub title: String,
     pub name: String,
     pub is_incident: bool,
@@ -104,7 +104,7 @@ pub struct CourseView {
     pub(crate) directed: Option<Rc<DirectedView>>,
 }
 
-impl Course {
+impl OpenLesson {
     pub fn new(ctx: &Ctx, lesson: Lesson, backend: &Backend) -> Self {
         let start =
             SavedPosition { step_name: lesson.steps.first().map(|step| step.name.clone()), ..SavedPosition::default() };
@@ -122,12 +122,12 @@ impl Course {
         let is_fresh = left.session.is_empty() || backend.action_count() == Some(0);
         let start =
             left.step_start_us.map(Time).filter(|start| (course.lesson.begins_at..=backend.now()).contains(start));
-        course.stepper = Stepper::resume(course.progress.step, start.or(is_fresh.then(|| backend.now())));
+        course.steps = StepProgress::resume(course.progress.step, start.or(is_fresh.then(|| backend.now())));
         let last_action = backend.world().and_then(|world| world.actions().last()).map(|(at, _)| *at);
         if let Some(start) = start.filter(|start| last_action >= Some(*start)) {
             match course.kind() {
                 Some(StepKind::Act) => course.note_earlier_moves(start),
-                _ => course.stepper.has_started = true,
+                _ => course.steps.has_started = true,
             }
         }
         // A position of an earlier release has only the actions, of which one move may have performed several.
@@ -156,7 +156,7 @@ impl Course {
         course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
-        course.stepper = Stepper::resume(course.progress.step, None);
+        course.steps = StepProgress::resume(course.progress.step, None);
         course.open_step(&mut backend, Session::from_link(&left.session).ok().map(|session| session.cursor))?;
         course.left = left;
         course.predict(&backend);
@@ -205,7 +205,7 @@ impl Course {
             remembered: None,
             passed_with: None,
             left: SavedPosition::default(),
-            stepper: Stepper::default(),
+            steps: StepProgress::default(),
             moves: Moves::default(),
             demonstration: None,
             alert: None,
@@ -235,7 +235,7 @@ impl Course {
             session,
             step: self.progress.step,
             step_name: self.lesson.steps.get(self.progress.step).map(|step| step.name.clone()),
-            step_start_us: self.stepper.starts.get(&self.progress.step).map(|start| start.0),
+            step_start_us: self.steps.starts.get(&self.progress.step).map(|start| start.0),
             queued_lines: self.queued_lines(),
             moves: Some(self.moves.count).filter(|count| *count > 0),
             is_directed: self.step_player.is_some(),
@@ -251,7 +251,7 @@ impl Course {
         }
     }
 
-    /// Creates a `Course` that asks a single question, `item`, from `lesson`, and saves no progress. Used for job
+    /// Creates a `OpenLesson` that asks a single question, `item`, from `lesson`, and saves no progress. Used for job
     /// interview practice.
     pub fn asking(
         ctx: &Ctx,
@@ -271,12 +271,12 @@ impl Course {
         Ok(course)
     }
 
-    /// Creates a `Course` that performs the step with index `step`, and saves no progress. `backend` is the cluster at
+    /// Creates a `OpenLesson` that performs the step with index `step`, and saves no progress. `backend` is the cluster at
     /// the start of that step, and `begin` its state at the start of the lesson.
     pub(super) fn performing(ctx: &Ctx, lesson: Lesson, backend: &Backend, begin: ClusterView, step: usize) -> Self {
         let progress = Progress::begin(&lesson, &begin);
         let mut course = Self::about(ctx, Rc::new(lesson), progress, begin, backend);
-        (course.progress.step, course.stepper) = (step, Stepper::resume(step, Some(backend.now())));
+        (course.progress.step, course.steps) = (step, StepProgress::resume(step, Some(backend.now())));
         course.observe_own_run(backend, &backend.view());
         course.start_step(backend.now(), |_| true);
         course
@@ -288,7 +288,7 @@ impl Course {
         let next = later.find(|(_, step)| !matches!(step.kind, StepKind::Predict(_)));
         let effect = next.filter(|(_, step)| step.kind == StepKind::Observe && self.kind() == Some(&StepKind::Act));
         let Some((step, _)) = effect else { return false };
-        (self.progress.step, self.stepper) = (step, Stepper::resume(step, Some(backend.now())));
+        (self.progress.step, self.steps) = (step, StepProgress::resume(step, Some(backend.now())));
         self.start_step(backend.now(), |_| true);
         true
     }
@@ -305,7 +305,7 @@ impl Course {
 
     pub fn go_to_step(&mut self, backend: &mut Backend, step: usize) -> Result<(), String> {
         self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
-        if self.stepper.open(self.progress.step, backend.now()) {
+        if self.steps.open(self.progress.step, backend.now()) {
             self.moves.reset_review();
         }
         if self.is_review {
@@ -434,10 +434,10 @@ impl Course {
         self.progress.evidence.learner.answers.get(&key).is_some_and(|(_, is_right)| !is_right)
     }
 
-    pub fn view(&self, backend: &Backend) -> CourseView {
+    pub fn view(&self, backend: &Backend) -> OpenLessonView {
         let (lesson, progress) = (&self.lesson, &self.progress);
         let variables = progress.variables(lesson);
-        CourseView {
+        OpenLessonView {
             scene: self.step_view(backend, &variables),
             title: lesson.words.title.clone(),
             name: lesson.name.clone(),
@@ -482,7 +482,7 @@ impl PendingLesson {
 
     /// Starts and returns the pending lesson if the live cluster has the topics and clients that the lesson needs.
     /// Returns `None` if the cluster is not ready or no lesson is pending, and an error if the lesson's setup failed.
-    pub fn try_begin(&mut self, ctx: &Ctx, backend: &Backend) -> Result<Option<Course>, String> {
+    pub fn try_begin(&mut self, ctx: &Ctx, backend: &Backend) -> Result<Option<OpenLesson>, String> {
         let Backend::Live(live) = backend else { return Ok(None) };
         let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };
         let Some(lesson) = self.0.take() else { return Ok(None) };
@@ -493,7 +493,7 @@ impl PendingLesson {
             self.0 = Some(lesson);
             return Ok(None);
         }
-        Ok(Some(Course::new(ctx, lesson, backend)))
+        Ok(Some(OpenLesson::new(ctx, lesson, backend)))
     }
 }
 

@@ -11,7 +11,7 @@ use lab_runtime::{machine::Time, view::ClusterView};
 use super::{
     Callout,
     asking::{ActiveQuestion, Phase},
-    course::{Course, current},
+    course::{OpenLesson, current},
     question::perform,
 };
 use crate::state::{backend::Backend, model::application::with_labels};
@@ -111,7 +111,7 @@ impl ActiveQuestion {
     }
 }
 
-impl Course {
+impl OpenLesson {
     /// Forks the simulation where the question was asked, and records its outcome there. With `has_motion`, the branch
     /// is then rewound for playing. Returns `false` if there is nothing to play.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend, has_motion: bool) -> Result<bool, String> {

@@ -21,7 +21,7 @@ pub(crate) use self::tries::Try;
 use self::{live::LiveEnding, playing::Position, tries::FreeStep};
 use super::{
     ActiveQuestion, Ctx, Lab, State,
-    course::{Course, current},
+    course::{OpenLesson, current},
     steps::StepPhase,
 };
 use crate::state::backend::{Backend, Sim};
@@ -89,7 +89,7 @@ pub(crate) struct DirectedView {
     pub faults: Vec<(String, Action)>,
 }
 
-impl Course {
+impl OpenLesson {
     /// Creates a course that only plays the step with the index `step`, and saves no progress. A free step plays its
     /// solution.
     pub(super) fn playing(ctx: &Ctx, lesson: Lesson, step: usize) -> Result<(Backend, Self), String> {
@@ -110,7 +110,7 @@ impl Course {
         course.step_player = Some(step_player);
         // A step without a condition is complete from its start, which must not pause its run.
         if course.kind() != Some(&StepKind::Observe) {
-            course.stepper.complete(step);
+            course.steps.complete(step);
         }
         course.show(&mut backend, run, StepPhase::Started);
         course.start_step_run(&mut backend);
@@ -219,7 +219,7 @@ impl Course {
             shown.phase = StepPhase::Done;
         }
         if shown.phase == StepPhase::Done && shown.run.step == step {
-            self.stepper.complete(step);
+            self.steps.complete(step);
         }
         if has_ended {
             step_player.note_try(&self.lesson);
@@ -286,7 +286,7 @@ impl DirectedView {
         self.prediction.as_ref().is_some_and(ActiveQuestion::is_open)
     }
 
-    fn of(picture: Picture, phase: StepPhase, plan: &Plan, course: &Course) -> Self {
+    fn of(picture: Picture, phase: StepPhase, plan: &Plan, course: &OpenLesson) -> Self {
         let copy = Rc::new(picture.clone());
         Self {
             surroundings: Rc::new(plan.surroundings(&course.lesson, &picture, course.progress.evidence.view())),
@@ -314,7 +314,7 @@ impl State {
     /// Applies `change` to a directed lesson, which may replace the cluster.
     fn change_step_run(
         &mut self,
-        change: impl FnOnce(&mut Course, &mut Backend) -> Result<bool, String>,
+        change: impl FnOnce(&mut OpenLesson, &mut Backend) -> Result<bool, String>,
     ) -> Result<(), String> {
         let Some(course) = &mut self.course else { return Ok(()) };
         let plays = change(course, &mut self.backend)?;
@@ -335,8 +335,8 @@ impl Lab {
 
     /// Plays the outcome of the question on screen.
     pub fn show_me(&self) {
-        self.try_change(|state| match state.course.as_ref().is_some_and(Course::has_question_run) {
-            true => state.change_step_run(Course::show_question),
+        self.try_change(|state| match state.course.as_ref().is_some_and(OpenLesson::has_question_run) {
+            true => state.change_step_run(OpenLesson::show_question),
             false => state.demonstrate(),
         });
     }

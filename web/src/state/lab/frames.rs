@@ -10,7 +10,7 @@ use lab_picture::{
 };
 use lab_runtime::{machine::Time, trace::Event, view::ClusterView};
 
-use super::{CourseView, Lab, State, course::Course, run_until};
+use super::{Lab, OpenLessonView, State, course::OpenLesson, run_until};
 use crate::state::model;
 
 /// The wall-clock time between two snapshots while nothing departs or arrives. Countdowns show tenths of a second.
@@ -108,14 +108,14 @@ impl State {
     }
 
     /// Brings the playhead to `view`, and returns the frame for its snapshot.
-    pub(super) fn follow_scheduler(&mut self, view: &ClusterView, course: Option<&CourseView>) -> Rc<Frame> {
+    pub(super) fn follow_scheduler(&mut self, view: &ClusterView, course: Option<&OpenLessonView>) -> Rc<Frame> {
         if !self.is_real() {
             let is_playing = self.playback.is_playing() && !self.playback.is_fast_forwarding();
             self.timeline.player.follow(view.at, is_playing);
             self.timeline.player.playhead.scheduler.borrow_mut().observe_deadlines(view);
             self.timeline.player.observe_narrative(view, is_playing && self.speed() <= 1.0);
         }
-        let follows_step_run = self.course.as_ref().and_then(Course::step_pace).is_some();
+        let follows_step_run = self.course.as_ref().and_then(OpenLesson::step_pace).is_some();
         let frame = match course.and_then(|course| course.directed.as_ref()).filter(|_| follows_step_run) {
             Some(step) => step.position.frame.clone(),
             None if self.is_real() && !self.is_delayed() => Rc::default(),
@@ -135,10 +135,10 @@ impl State {
         frame
     }
 
-    /// Returns the label that says how the time of `frame` relates to the cluster's.
+    /// Returns the speed label: the playback rate, "Fast-forward", or how far the picture is behind a live cluster.
     pub(super) fn pace_label(&self, frame: &Frame) -> Option<PaceLabel> {
         let speed = self.speed();
-        Some(match self.course.as_ref().and_then(Course::step_pace) {
+        Some(match self.course.as_ref().and_then(OpenLesson::step_pace) {
             Some(pace) => pace?.label(speed),
             None if self.is_delayed() => {
                 let text = format!("{} behind", tenths(self.backend.now().ms_since(frame.time) + 50));

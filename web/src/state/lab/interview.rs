@@ -16,7 +16,7 @@ use lab_lessons::{
 };
 
 pub(crate) use self::selection::InterviewKind;
-use super::{ActiveQuestion, Ctx, DirectedView, course::Course};
+use super::{ActiveQuestion, Ctx, DirectedView, course::OpenLesson};
 use crate::state::{
     backend::{Backend, Sim},
     saved::{Answer, InterviewAttempt, Origin, Outcome, Scoring, Update},
@@ -46,7 +46,7 @@ pub struct Interview {
 /// The state that the interview page renders.
 #[derive(Clone, PartialEq)]
 pub struct InterviewView {
-    pub place: Place,
+    pub place: InterviewScreen,
     pub attempt: InterviewAttempt,
     pub is_kept: bool,
     pub error: Option<String>,
@@ -69,7 +69,7 @@ pub struct StepScene {
 }
 
 #[derive(Clone, PartialEq)]
-pub enum Place {
+pub enum InterviewScreen {
     Choosing,
     /// An open-ended question, which the learner scores against a model answer. The string is the question's ID in the
     /// question bank, `asked.md`.
@@ -157,7 +157,7 @@ impl Interview {
     /// Saves the practice interview and prepares its current question. Returns the simulated cluster that the question
     /// is about, and the lesson state that holds the question. Returns `None` for an open-ended question other than a
     /// follow-up, after the last question, or on failure.
-    pub fn open_turn(&mut self, ctx: &Ctx) -> Option<(Backend, Course)> {
+    pub fn open_turn(&mut self, ctx: &Ctx) -> Option<(Backend, OpenLesson)> {
         self.sure = None;
         self.error = None;
         self.offered = self.cluster_question();
@@ -170,7 +170,7 @@ impl Interview {
     }
 
     /// Replaces the current question of a chain, which an earlier release may have stored, with one that can be posed.
-    fn open_replacement(&mut self, ctx: &Ctx) -> Option<(Backend, Course)> {
+    fn open_replacement(&mut self, ctx: &Ctx) -> Option<(Backend, OpenLesson)> {
         // A review selects its own substitute, and says so.
         if self.review.is_some() {
             return None;
@@ -203,18 +203,18 @@ impl Interview {
     }
 
     /// Prepares the lesson step that the model answer links to. If that fails, the follow-up is asked without a cluster.
-    fn open_step(&self, ctx: &Ctx) -> Option<(Backend, Course)> {
+    fn open_step(&self, ctx: &Ctx) -> Option<(Backend, OpenLesson)> {
         let outcome = self.attempt.followed_up()?;
         let lesson = lab_lessons::lesson(&outcome.lesson).ok()?;
         let index = lesson.steps.iter().position(|step| Some(&step.name) == outcome.step.as_ref())?;
         // An alert rule is tested on other clusters, so its step has nothing to show.
         let step = Some(&lesson.steps[index]).filter(|it| !it.scene.as_ref().is_some_and(SceneStep::has_alert))?;
         if step::is_directed(&lesson) {
-            return Course::playing(ctx, lesson, index).ok();
+            return OpenLesson::playing(ctx, lesson, index).ok();
         }
         let (sim, begin) = Sim::before_step(&lesson, &step.name).ok()?;
         let backend = Backend::Sim(Box::new(sim));
-        let course = Course::performing(ctx, lesson, &backend, begin, index);
+        let course = OpenLesson::performing(ctx, lesson, &backend, begin, index);
         Some((backend, course))
     }
 
@@ -222,7 +222,7 @@ impl Interview {
     /// `course` is the state of the lesson that the current question comes from, if any.
     ///
     /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
-    pub fn advance(&mut self, ctx: &Ctx, course: Option<&Course>, wants_follow_up: bool) {
+    pub fn advance(&mut self, ctx: &Ctx, course: Option<&OpenLesson>, wants_follow_up: bool) {
         if self.attempt.holds_model_answer() {
             self.attempt.cluster_question = None;
             let given = std::mem::take(&mut self.attempt.held_answer);
@@ -298,12 +298,12 @@ impl Interview {
         }
     }
 
-    pub fn view(&self, course: Option<&Course>) -> InterviewView {
+    pub fn view(&self, course: Option<&OpenLesson>) -> InterviewView {
         let place = match self.attempt.turn() {
-            _ if self.is_choosing || self.attempt.rounds.is_empty() => Place::Choosing,
-            Some(Turn::Open { open }) if self.attempt.cluster_question.is_none() => Place::Open(open.clone()),
-            Some(_) => course.and_then(|course| self.asking(course)).unwrap_or(Place::Unavailable),
-            None => Place::Done,
+            _ if self.is_choosing || self.attempt.rounds.is_empty() => InterviewScreen::Choosing,
+            Some(Turn::Open { open }) if self.attempt.cluster_question.is_none() => InterviewScreen::Open(open.clone()),
+            Some(_) => course.and_then(|course| self.asking(course)).unwrap_or(InterviewScreen::Unavailable),
+            None => InterviewScreen::Done,
         };
         InterviewView {
             place,
@@ -317,14 +317,14 @@ impl Interview {
         }
     }
 
-    fn asking(&self, course: &Course) -> Option<Place> {
+    fn asking(&self, course: &OpenLesson) -> Option<InterviewScreen> {
         let (item, active, lesson) = (self.attempt.item()?, course.active.as_ref()?, &course.lesson);
         let (template, showing) = (lesson.quiz(&item.quiz)?, course.back_to.is_some());
         let own = interview::own_topic(template).map(|topic| TopicPartition::new(topic, 0));
         let partition = || own.or_else(|| active.about.clone()).or_else(|| course.progress.about(lesson));
         let is_generated = lesson.name == cluster_quiz::NAME;
         let has_scene = showing || is_generated || interview::is_about_cluster(lesson, template);
-        Some(Place::Asking {
+        Some(InterviewScreen::Asking {
             topic: lab_lessons::entry(teaching_lesson(lesson, &item.quiz))
                 .map_or(&*lesson.module, |it| it.module)
                 .into(),
@@ -344,7 +344,7 @@ impl Interview {
 
     /// Records the learner's answer to the current simulation-based question. `given` is the answer's text, and `right`
     /// is whether it is correct. Returns the entry for the review.
-    pub fn answered(&mut self, ctx: &Ctx, course: &Course, given: String, right: bool) -> Option<Answer> {
+    pub fn answered(&mut self, ctx: &Ctx, course: &OpenLesson, given: String, right: bool) -> Option<Answer> {
         let item = self.attempt.item()?.clone();
         let outcome = computed_outcome(&self.attempt, course)?;
         let sure = self.sure.unwrap_or_default();
@@ -401,17 +401,17 @@ fn teaching_lesson<'a>(source: &'a Lesson, quiz: &str) -> &'a str {
 }
 
 /// Simulates the cluster of `item`, and poses its question.
-fn open_item(ctx: &Ctx, item: &Item) -> Result<(Backend, Course), String> {
+fn open_item(ctx: &Ctx, item: &Item) -> Result<(Backend, OpenLesson), String> {
     let lesson = lab_lessons::lesson(&item.lesson)?;
     let (session, progress) = interview::prepare(&lesson, item)?;
     let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
 
-    let mut course = Course::asking(ctx, Rc::new(lesson), progress, &backend, item)?;
+    let mut course = OpenLesson::asking(ctx, Rc::new(lesson), progress, &backend, item)?;
     course.play_premise(&mut backend)?;
     Ok((backend, course))
 }
 
-fn step_scene(course: &Course) -> StepScene {
+fn step_scene(course: &OpenLesson) -> StepScene {
     let (lesson, progress) = (&course.lesson, &course.progress);
     let highlights = progress.highlights(lesson, &progress.variables(lesson));
     StepScene {
@@ -441,7 +441,7 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
 
 /// Returns the practice interview's result for the quiz question on screen, or `None` if there is no such question. The
 /// result holds the question and its explained correct options, but no score yet.
-fn computed_outcome(attempt: &InterviewAttempt, course: &Course) -> Option<Outcome> {
+fn computed_outcome(attempt: &InterviewAttempt, course: &OpenLesson) -> Option<Outcome> {
     let question = course.active.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();
     if question.kind == Kind::Order {

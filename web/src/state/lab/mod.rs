@@ -56,9 +56,9 @@ use yew::Callback;
 pub use self::{
     asking::ActiveQuestion,
     baseline::Baseline,
-    course::CourseView,
+    course::OpenLessonView,
     hidden_fault::Fault,
-    interview::{InterviewView, Place, StepScene},
+    interview::{InterviewScreen, InterviewView, StepScene},
     question::{Offered, QuestionDelay},
     run_until::is_wait,
 };
@@ -81,7 +81,7 @@ pub(crate) use self::{
 use self::{
     autosave::Autosave,
     baseline::BaselineCache,
-    course::{Course, PendingLesson},
+    course::{OpenLesson, PendingLesson},
     interview::Interview,
     listeners::Listeners,
     mode::Mode,
@@ -113,7 +113,7 @@ pub struct Snapshot {
     pub(crate) playhead: Playhead,
     /// The motion at the instant of `view`, from the live scheduler or from a directed step's.
     pub(crate) frame: Rc<Frame>,
-    /// The picture's pace, or `None` before and after a directed step plays.
+    /// The speed label, such as "Fast-forward". In a directed step, it is `None` unless the step is playing.
     pub pace: Option<PaceLabel>,
     /// Whether the page needs animation frames: while a simulation plays, or while a real cluster's picture is shown.
     pub is_animated: bool,
@@ -152,7 +152,7 @@ pub struct Snapshot {
     /// Whether playback paused itself because the cluster was idle.
     pub idle: bool,
     /// The state of the current lesson, or `None` outside a lesson.
-    pub course: Option<Rc<CourseView>>,
+    pub course: Option<Rc<OpenLessonView>>,
     /// The records that a group has skipped or processed twice, in a lesson or a question.
     pub anomalies: Rc<[ProcessingAnomaly]>,
     /// The state of the current practice interview, or `None` outside an interview.
@@ -174,7 +174,7 @@ impl Snapshot {
     /// Returns the unanswered question of a quiz or an interview.
     fn open_question(&self) -> Option<&ActiveQuestion> {
         let active = match self.interview.as_ref().map(|interview| &interview.place) {
-            Some(Place::Asking { active, .. }) => &**active,
+            Some(InterviewScreen::Asking { active, .. }) => &**active,
             _ => self.quiz.as_ref()?.stage.question()?,
         };
         active.is_open().then_some(active)
@@ -196,7 +196,7 @@ struct State {
     requests: Requests,
     waiting: Option<deferred::Waiting>,
     baseline: BaselineCache,
-    course: Option<Course>,
+    course: Option<OpenLesson>,
     pending_lesson: PendingLesson,
     mode: Mode,
     autosave: Option<Autosave>,
@@ -262,7 +262,7 @@ impl State {
         let interview = self.mode.interview().map(|interview| Rc::new(interview.view(self.course.as_ref())));
         let course =
             self.course.as_ref().filter(|_| interview.is_none()).map(|course| Rc::new(course.view(&self.backend)));
-        let incident = self.course.as_ref().map(Course::lesson).filter(|lesson| lesson.boss);
+        let incident = self.course.as_ref().map(OpenLesson::lesson).filter(|lesson| lesson.boss);
         let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
         let branches = self.branches(&view);
         let frame = self.follow_scheduler(&view, course.as_deref());
@@ -297,7 +297,7 @@ impl State {
             typed,
             idle: self.playback.is_idle(now),
             course,
-            anomalies: self.course.as_ref().map(Course::anomalies).unwrap_or_default(),
+            anomalies: self.course.as_ref().map(OpenLesson::anomalies).unwrap_or_default(),
             interview,
             quiz: self.mode.quiz().map(|quiz| Rc::new(quiz.view(&self.backend))),
         }

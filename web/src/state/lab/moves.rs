@@ -3,7 +3,7 @@
 use lab_lessons::{Changes, Line, Outlook, StepKind, Variables};
 use lab_runtime::{machine::Time, view::Action};
 
-use super::course::Course;
+use super::course::OpenLesson;
 use crate::state::{backend::Backend, model::application};
 
 /// The simulated time from a move that is not in the step's solution to its review.
@@ -106,7 +106,7 @@ impl Moves {
     }
 }
 
-impl Course {
+impl OpenLesson {
     fn solution(&self) -> Vec<Action> {
         let action = |text: &String| match self.progress.read_line(&self.lesson, text)? {
             Ok(Line::Act(action) | Line::Try(action)) => Some(action),
@@ -141,10 +141,10 @@ impl Course {
             return;
         }
         let (step, needed) = (self.progress.step, self.solution().len());
-        self.stepper.has_started |= self.kind() == Some(&StepKind::Act) && self.is_step_open();
+        self.steps.has_started |= self.kind() == Some(&StepKind::Act) && self.is_step_open();
         // A move in the past starts a branch on which the later moves never happened.
         self.moves.take_back(self.moves.count_until(at));
-        self.stepper.starts.values_mut().for_each(|start| *start = at.min(*start));
+        self.steps.starts.values_mut().for_each(|start| *start = at.min(*start));
         let changes = Changes::since(at, self.progress.about(&self.lesson));
         let sends = offer.is_some_and(|offer| self.lesson.steps[step].offer[offer].contains("produce"))
             || matches!(action, Some(Action::Produce { .. } | Action::Type { .. }));
@@ -180,7 +180,7 @@ impl Course {
         let is_missed = !is_judged && self.progress.has_missed_goal(&self.lesson);
         self.moves.review_at = match self.moves.review_at {
             // The effects of the last queued action need their time too.
-            at if self.stepper.is_performing(now) => at.map(|at| at.max(soon)),
+            at if self.steps.is_performing(now) => at.map(|at| at.max(soon)),
             at if is_missed => Some(at.map_or(soon, |at| at.min(soon))),
             at => at,
         };
@@ -197,7 +197,7 @@ impl Course {
 
     /// Plays the rest of the lesson on a copy of the cluster. A live cluster cannot be copied.
     pub(super) fn assess(&mut self, backend: &Backend) -> Option<Outlook> {
-        let can_act = self.kind() == Some(&StepKind::Act) || !self.stepper.has_started;
+        let can_act = self.kind() == Some(&StepKind::Act) || !self.steps.has_started;
         let is_missed = self.progress.has_missed_goal(&self.lesson).then_some(Outlook::Lost);
         let outlook = backend.world().map(|world| self.progress.outlook(&self.lesson, world, can_act)).or(is_missed);
         let delay_ms = if outlook == Some(Outlook::Completes) { OVERDUE_MS } else { WAITING_MS };
@@ -252,7 +252,7 @@ impl Course {
     pub(super) fn undo_move(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let Some(latest) = self.moves.count_until(backend.now()).checked_sub(1) else { return Ok(false) };
         let Move { step, at, .. } = self.moves.done[latest];
-        match self.stepper.starts.get(&step).filter(|_| self.lesson.steps[step].kind == StepKind::Observe) {
+        match self.steps.starts.get(&step).filter(|_| self.lesson.steps[step].kind == StepKind::Observe) {
             // The step's own actions cannot be resumed halfway.
             Some(&start) => self.rewind(backend, step, start, self.moves.count_before(step, start))?,
             None => self.rewind(backend, step, at, latest)?,

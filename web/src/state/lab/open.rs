@@ -5,7 +5,7 @@ use lab_runtime::view::ClusterView;
 
 use super::{
     Ctx, Effect, Lab, Wakeup,
-    course::{Course, PendingLesson},
+    course::{OpenLesson, PendingLesson},
     interview::Interview,
 };
 use crate::state::{
@@ -114,7 +114,7 @@ impl Lab {
 
     fn resume_at(ctx: &Ctx, lesson: Lesson, sim: Sim, begin: ClusterView, left: SavedPosition) -> Self {
         let backend = Backend::Sim(Box::new(sim));
-        Self::with_course(Course::resume(ctx, lesson, &backend, begin, left), backend)
+        Self::with_course(OpenLesson::resume(ctx, lesson, &backend, begin, left), backend)
     }
 
     /// Opens a lesson at `step`, with the earlier steps already performed. If that fails, opens the lesson as usual and
@@ -154,15 +154,15 @@ impl Lab {
         // An incident gets a random seed so that it cannot be memorized.
         let seed = if lesson.boss { ctx.random_seed() } else { lesson.seed };
         let backend = Backend::Sim(Box::new(Sim::lesson(&lesson, seed)?));
-        Ok(Self::with_course(Course::new(ctx, lesson, &backend), backend))
+        Ok(Self::with_course(OpenLesson::new(ctx, lesson, &backend), backend))
     }
 
     fn directed(ctx: &Ctx, lesson: Lesson, left: SavedPosition) -> Result<Self, String> {
-        let (course, backend) = Course::of_directed(ctx, lesson, left)?;
+        let (course, backend) = OpenLesson::of_directed(ctx, lesson, left)?;
         Ok(Self::with_course(course, backend))
     }
 
-    pub(super) fn with_course(course: Course, backend: Backend) -> Self {
+    pub(super) fn with_course(course: OpenLesson, backend: Backend) -> Self {
         let lab = Self::new(&course.ctx, backend);
         lab.0.state.borrow_mut().course = Some(course);
         lab

@@ -12,7 +12,7 @@ use lab_runtime::machine::Time;
 use super::{
     State,
     asking::{ActiveQuestion, Phase, blank_note},
-    course::{Course, current},
+    course::{OpenLesson, current},
     draft::Draft,
     interview::Interview,
 };
@@ -65,7 +65,7 @@ impl HistoryPoint {
     }
 }
 
-impl Course {
+impl OpenLesson {
     /// Returns the random seed used to generate the current quiz question. It is derived from the simulation's seed and
     /// the number of questions asked so far.
     pub(super) fn seed(&self, backend: &Backend) -> u64 {

@@ -7,7 +7,7 @@ use lab_lessons::{Line, Variables, read_line};
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Expr};
 
-use super::{Ctx, course::Course};
+use super::{Ctx, course::OpenLesson};
 use crate::state::backend::Backend;
 
 /// The simulated time between two checks of an `until` command's condition.
@@ -47,7 +47,7 @@ impl RunTarget {
 
     /// Parses a console command, `until CONDITION` or `wait 5s`, into the point at which to stop the simulation. The
     /// condition may use the variables of the open lesson, `course`. Returns `None` if the condition already holds.
-    pub fn parse(line: &str, backend: &Backend, course: Option<&Course>) -> Result<Option<Self>, String> {
+    pub fn parse(line: &str, backend: &Backend, course: Option<&OpenLesson>) -> Result<Option<Self>, String> {
         let (variables, mut evidence) = match course {
             Some(course) => course.goal_context(),
             // Without a lesson, the condition sees the entire history.

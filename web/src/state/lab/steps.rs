@@ -9,7 +9,7 @@ use lab_common::{id::NodeId, order::Order, sorted::SortedMap};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
 use lab_runtime::{machine::Time, view::Action};
 
-use super::{course::Course, moves::MoveReply};
+use super::{course::OpenLesson, moves::MoveReply};
 use crate::state::backend::Backend;
 
 /// How long playback continues after a lesson step's goal is met, in simulated milliseconds: (normally, while the
@@ -21,7 +21,7 @@ const HELD_MS: u64 = 60_000;
 /// The learner's progress through a lesson's steps, and the progress of the commands, such as `kill 1`, that the
 /// current step runs.
 #[derive(Default)]
-pub(super) struct Stepper {
+pub(super) struct StepProgress {
     /// The number of lesson steps that the learner has completed. Rewinding the simulation does not lower it.
     completed: usize,
     /// The furthest step that has been opened. The fields below describe it, also while an earlier step is read.
@@ -40,7 +40,7 @@ pub(super) struct Stepper {
     pub(super) starts: SortedMap<usize, Time>,
 }
 
-impl Stepper {
+impl StepProgress {
     /// Resumes a lesson at the step with index `step`, which began at `start`. Without a start, it cannot be replayed.
     pub(super) fn resume(step: usize, start: Option<Time>) -> Self {
         let starts = start.map(|start| (step, start)).into_iter().collect();
@@ -105,13 +105,13 @@ pub(crate) struct StepView {
     pub took_other_offer: bool,
 }
 
-impl Course {
+impl OpenLesson {
     pub(super) fn scene_step(&self) -> &SceneStep {
         self.lesson.steps.get(self.progress.step).and_then(|step| step.scene.as_ref()).unwrap_or(SceneStep::PLAIN)
     }
 
     pub(super) fn is_step_open(&self) -> bool {
-        self.progress.step >= self.stepper.completed
+        self.progress.step >= self.steps.completed
     }
 
     /// Whether the learner works without a prescribed move: in an incident, or in a lesson without scenes.
@@ -122,14 +122,14 @@ impl Course {
     /// Returns the number of lines that the step on screen, if it is a running `observe` step, has yet to perform.
     pub(super) fn queued_lines(&self) -> Option<usize> {
         let is_observed = self.kind() == Some(&StepKind::Observe) && self.is_step_open();
-        Some(self.stepper.queue.len()).filter(|count| is_observed && *count > 0)
+        Some(self.steps.queue.len()).filter(|count| is_observed && *count > 0)
     }
 
     /// Queues the last `count` lines of the step, which had not run when the page was closed.
     pub(super) fn resume_lines(&mut self, count: usize) {
         let lines = &self.scene_step().lines;
-        self.stepper.queue = lines.iter().skip(lines.len().saturating_sub(count)).cloned().collect();
-        self.stepper.has_started = true;
+        self.steps.queue = lines.iter().skip(lines.len().saturating_sub(count)).cloned().collect();
+        self.steps.has_started = true;
     }
 
     pub(super) fn kind(&self) -> Option<&StepKind> {
@@ -137,12 +137,12 @@ impl Course {
     }
 
     pub(super) fn step_view(&self, backend: &Backend, variables: &Variables) -> StepView {
-        let (scene, step, stepper) = (self.scene_step(), self.progress.step, &self.stepper);
+        let (scene, step, steps) = (self.scene_step(), self.progress.step, &self.steps);
         // A position of an earlier release does not say whether the learner has acted, so the step can be continued either way.
-        let may_have_acted = self.kind() == Some(&StepKind::Act) && !stepper.starts.contains_key(&step);
+        let may_have_acted = self.kind() == Some(&StepKind::Act) && !steps.starts.contains_key(&step);
         let phase = match () {
-            () if step < stepper.completed => StepPhase::Done,
-            () if stepper.has_started || may_have_acted => StepPhase::Started,
+            () if step < steps.completed => StepPhase::Done,
+            () if steps.has_started || may_have_acted => StepPhase::Started,
             () => StepPhase::Ready,
         };
         let is_learners = self.kind() == Some(&StepKind::Act) && phase != StepPhase::Done && self.back_to.is_none();
@@ -155,7 +155,7 @@ impl Course {
         let target = |line: &String| lab_lessons::line_target(&variables.fill(line));
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
         let can_rewind = backend.seed().is_some() && !self.has_step_run();
-        let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
+        let can_replay = can_rewind && is_run && phase != StepPhase::Ready && steps.starts.contains_key(&step);
         StepView {
             scene: scene.scene,
             highlights: self.progress.highlights(&self.lesson, variables),
@@ -191,16 +191,16 @@ impl Course {
     /// flight (`is_flying`).
     pub(super) fn complete_step(&mut self, backend: &Backend, is_playing: bool, is_flying: bool) -> bool {
         let (step, now) = (self.progress.step, backend.now());
-        let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
+        let is_open = step >= self.steps.completed && self.back_to.is_none() && self.steps.queue.is_empty();
         // A run ends at its own time, which is after its condition is met.
         let is_step_run = self.has_step_run() && self.kind() == Some(&StepKind::Observe);
-        if !is_open || is_step_run || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
+        if !is_open || is_step_run || self.steps.met_at.is_none() && !self.progress.step_done(&self.lesson) {
             return false;
         }
-        let waited = now.ms_since(*self.stepper.met_at.get_or_insert(now));
+        let waited = now.ms_since(*self.steps.met_at.get_or_insert(now));
         let has_settled = !is_playing || waited >= if is_flying { SETTLE_MS.1 } else { SETTLE_MS.0 };
         if has_settled {
-            self.stepper.completed = step + 1;
+            self.steps.completed = step + 1;
             // A move can complete its step and still spoil a later one.
             if self.moves.has_any_in(step) && !self.progress.passed {
                 self.assess(backend);
@@ -215,8 +215,8 @@ impl Course {
     /// Returns `None` if the queue is empty, or is still held up by a `wait` or `until` command.
     pub(super) fn next_action(&mut self, now: Time) -> Option<Result<(Action, bool), String>> {
         loop {
-            let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
-            let since = *self.stepper.held_since.get_or_insert(now);
+            let line = self.progress.read_line(&self.lesson, self.steps.queue.front()?)?;
+            let since = *self.steps.held_since.get_or_insert(now);
             let is_waiting = match &line {
                 Ok(Line::Wait(ms)) => now < since.plus_ms(*ms),
                 Ok(Line::Until(condition)) => {
@@ -227,8 +227,8 @@ impl Course {
             if is_waiting {
                 return None;
             }
-            self.stepper.queue.pop_front();
-            self.stepper.held_since = None;
+            self.steps.queue.pop_front();
+            self.steps.held_since = None;
             match line {
                 Ok(Line::Act(action)) => return Some(Ok((action, false))),
                 Ok(Line::Try(action)) => return Some(Ok((action, true))),
@@ -242,17 +242,17 @@ impl Course {
     /// Marks the current lesson step as started. If `performs` accepts the step's kind, also queues its commands, such
     /// as `kill 1`. Only a `StepKind::Act` step can queue them again once started.
     pub(super) fn start_step(&mut self, now: Time, performs: impl Fn(&StepKind) -> bool) {
-        if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
-            (self.stepper.queue, self.stepper.held_since) = (self.scene_step().lines.clone().into(), None);
+        if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.steps.has_started)) {
+            (self.steps.queue, self.steps.held_since) = (self.scene_step().lines.clone().into(), None);
         }
-        self.stepper.has_started = true;
+        self.steps.has_started = true;
         self.moves.watch(now);
     }
 
     /// Queues the commands of the step's offer with this index.
     pub(super) fn queue_offer(&mut self, backend: &Backend, offer: usize) {
         let Some(lines) = self.lesson.steps.get(self.progress.step).and_then(|it| it.offer.get(offer)) else { return };
-        self.stepper.queue.extend(lab_lessons::split_lines(lines).map(str::to_owned));
+        self.steps.queue.extend(lab_lessons::split_lines(lines).map(str::to_owned));
         self.note_offer(offer, backend.now(), backend.event_count());
     }
 
@@ -261,7 +261,7 @@ impl Course {
     /// unknown.
     pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let step = self.progress.step;
-        let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };
+        let Some(&start) = self.steps.starts.get(&step) else { return Ok(false) };
         self.rewind(backend, step, start, self.moves.count_before(step, start))?;
         Ok(true)
     }
@@ -275,11 +275,11 @@ impl Course {
         self.moves.reset_review();
         // Several moves share an instant if the cluster was paused.
         self.moves.actions_at(at).try_for_each(|action| backend.act(action))?;
-        self.stepper.starts.retain(|earlier, _| *earlier <= step);
-        self.stepper.starts.entry(step).or_insert(at);
+        self.steps.starts.retain(|earlier, _| *earlier <= step);
+        self.steps.starts.entry(step).or_insert(at);
         (self.progress.step, self.active) = (step, None);
-        self.stepper.reset(step);
-        self.stepper.has_started = self.moves.has_any_in(step);
+        self.steps.reset(step);
+        self.steps.has_started = self.moves.has_any_in(step);
         Ok(())
     }
 }

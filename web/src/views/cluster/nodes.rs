@@ -165,7 +165,7 @@ impl Cx<'_> {
         remarks
     }
 
-    /// Draws a replica, which can be dragged to another broker. Keyboard users open its partition under its topic.
+    /// Draws a draggable replica. It takes no keyboard focus, because the list of topics opens the same partition.
     fn replica_chip(&self, broker: NodeId, name: &TopicPartition, replica: &Chip) -> Html {
         let is_open = *name == self.props.partition;
         let onclick = self.on_open(name);

@@ -10,9 +10,9 @@ use lab_picture::{
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::trace::{EventKind, SecurityEvent};
 
-use super::{Context, Entry, PendingFlight, Tone, between, labelled};
+use super::{Entry, PendingFlight, ScheduleInput, Tone, between, labelled};
 
-impl Context<'_> {
+impl ScheduleInput<'_> {
     /// Returns what reaches a check or the log from the first client. The earlier messages of a login go to `pending_flights`.
     pub(super) fn on_tapped_wire(
         &self,

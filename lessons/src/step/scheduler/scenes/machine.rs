@@ -6,10 +6,10 @@ use lab_picture::{
 };
 use lab_runtime::trace::{EventKind, RecordPreview};
 
-use super::{Context, Entry, Tone, between, labelled};
+use super::{Entry, ScheduleInput, Tone, between, labelled};
 
-impl Context<'_> {
-    /// Returns the records that a replica appends, or the acknowledgement that their producer gets.
+impl ScheduleInput<'_> {
+    /// Returns an event's flights in the page-cache scene: records to a replica, or the acknowledgement to their producer.
     pub(super) fn between_caches(&self, entry: &Entry<'_>) -> Option<Vec<Flight>> {
         let transfers = match entry.event.kind {
             EventKind::BatchAcked { .. } => vec![labelled(entry.received.as_ref()?, "Ack", Tone::Good)],

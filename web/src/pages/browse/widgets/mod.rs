@@ -13,7 +13,7 @@ use crate::{
     base::icon::Glyph,
     state::browse::{
         api::{self, Problem},
-        content::{Kind, pieces},
+        content::{TokenKind, pieces},
         format::{counted, number, prefix, visible},
         hooks::{Action, use_cluster},
     },
@@ -63,11 +63,11 @@ pub(super) fn write<C: Call>(action: &Action, request: Option<C>, on_done: Callb
 
 /// Renders `text`, in which hidden characters become visible escapes, with a bounded number of elements.
 pub(super) fn code(text: &str, is_json: bool) -> Html {
-    let piece = |(kind, text): (Kind, String)| match kind {
-        Kind::Plain => blocks(text),
-        Kind::String => html! { <b>{ blocks(text) }</b> },
-        Kind::Literal => html! { <i>{ text }</i> },
-        Kind::Escape => html! { <mark>{ text }</mark> },
+    let piece = |(kind, text): (TokenKind, String)| match kind {
+        TokenKind::Plain => blocks(text),
+        TokenKind::String => html! { <b>{ blocks(text) }</b> },
+        TokenKind::Literal => html! { <i>{ text }</i> },
+        TokenKind::Escape => html! { <mark>{ text }</mark> },
     };
     html! { <pre class={classes!("br-code", is_json.then_some("is-json"))}>{ for pieces(text, is_json).into_iter().map(piece) }</pre> }
 }

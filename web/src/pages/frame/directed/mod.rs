@@ -23,7 +23,7 @@ use crate::{
     base::icon::Glyph,
     state::{
         context::use_lab,
-        lab::{CourseView, DirectedView, Snapshot, Span, Try},
+        lab::{DirectedView, OpenLessonView, Snapshot, Span, Try},
         model::subject::Subject,
     },
     views::{
@@ -38,7 +38,7 @@ const UNPREPARED: &str = "This is your live cluster as it is now. It cannot be p
 
 /// Returns the step's view if the step has a text and a button of its own. A closing question and the summary have
 /// those of any other lesson.
-pub(super) fn own<'a>(lesson: &Lesson, course: &'a CourseView) -> Option<&'a DirectedView> {
+pub(super) fn own<'a>(lesson: &Lesson, course: &'a OpenLessonView) -> Option<&'a DirectedView> {
     let step = lesson.steps.get(course.step).filter(|_| course.step + 1 < course.steps)?;
     let is_question = matches!(step.kind, lab_lessons::StepKind::Predict(_));
     course.directed.as_deref().filter(|_| !is_question)

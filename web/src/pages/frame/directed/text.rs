@@ -16,13 +16,13 @@ use super::{
 };
 use crate::{
     base::hooks::use_window_width,
-    state::{context::use_lab, lab::CourseView},
+    state::{context::use_lab, lab::OpenLessonView},
     views::widgets::markdown::formatted,
 };
 
 #[derive(Properties, PartialEq)]
 pub(in super::super) struct StepTextProps {
-    pub course: Rc<CourseView>,
+    pub course: Rc<OpenLessonView>,
     pub playing: bool,
     pub pointed: Option<Part>,
 }

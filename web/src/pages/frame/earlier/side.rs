@@ -10,11 +10,11 @@ use yew::prelude::*;
 
 use crate::{
     base::icon::Glyph,
-    state::{lab::CourseView, model},
+    state::{lab::OpenLessonView, model},
     views::widgets::markdown::formatted,
 };
 
-pub(crate) fn panel(lesson: &Lesson, course: &CourseView, view: &ClusterView, pointed: Option<&Part>) -> Html {
+pub(crate) fn panel(lesson: &Lesson, course: &OpenLessonView, view: &ClusterView, pointed: Option<&Part>) -> Html {
     let highlights = &course.scene.highlights;
     let lit = |part: &Part| highlights.iter().chain(pointed).any(|it| it.matches(part)).then_some("is-lit");
     let configured = highlights.iter().find(|part| part.kind == "properties");
@@ -26,7 +26,7 @@ pub(crate) fn panel(lesson: &Lesson, course: &CourseView, view: &ClusterView, po
     }
 }
 
-fn diagram(lesson: &Lesson, course: &CourseView, key: &str, lit: &dyn Fn(&Part) -> Option<&'static str>) -> Html {
+fn diagram(lesson: &Lesson, course: &OpenLessonView, key: &str, lit: &dyn Fn(&Part) -> Option<&'static str>) -> Html {
     let item = |item: &String| {
         let item = course.variables.fill(item);
         let (label, text) = item.split_once(": ")?;

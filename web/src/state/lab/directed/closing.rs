@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
-use super::{Course, StepPhase};
+use super::{OpenLesson, StepPhase};
 use crate::state::{backend::Backend, lab::demonstration::Demonstration};
 
-impl Course {
+impl OpenLesson {
     /// Whether the question on screen is its step's, and is about the cluster of the run on screen.
     pub(in super::super) fn has_question_run(&self) -> bool {
         let has_rows = self.spec().is_some_and(|spec| spec.lender.is_some());

@@ -15,7 +15,7 @@ use lab_runtime::{
     view::{Action, ClusterView, ProcessState},
 };
 
-use super::{Course, DirectedView, StepPhase, StepPlayer};
+use super::{DirectedView, OpenLesson, StepPhase, StepPlayer};
 
 /// A live cluster's view trails its events, so a step's picture follows the cluster for this long after the step ends.
 const SETTLING_MS: u64 = 2000;
@@ -32,7 +32,7 @@ impl LiveEnding {
     }
 }
 
-impl Course {
+impl OpenLesson {
     pub(super) fn follow_live_step(&mut self, now: Time) {
         let step = self.progress.step;
         let lesson = &self.lesson;
@@ -41,7 +41,7 @@ impl Course {
         let spec = step::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
         let (Some(step_player), Some(spec)) = (&mut self.step_player, spec) else { return };
         let (opening, ending) = step_player.live.entry(step).or_insert_with(|| (Opening::at(lesson, progress), None));
-        if ending.is_none() && self.stepper.has_started {
+        if ending.is_none() && self.steps.has_started {
             opening.sample(lesson, progress);
         }
         let at = ending.as_ref().map_or(now, |ending| ending.at);
@@ -62,7 +62,7 @@ impl Course {
                 ..DirectedView::of((**picture).clone(), StepPhase::Done, &plan, self)
             },
             None => {
-                let has_started = self.stepper.has_started;
+                let has_started = self.steps.has_started;
                 let mut picture = plan.draw(lesson, &self.progress, has_started);
                 // A live cluster cannot be held at a premise: a paused broker would be fenced while the learner reads.
                 // So the preparation runs with the button, and until then no callout may describe it.

@@ -12,7 +12,7 @@ use lab_lessons::{
 use lab_picture::frame::{Frame, Pace};
 use lab_runtime::machine::Time;
 
-use super::{Course, DirectedView, Lab, Shown, StepPhase};
+use super::{DirectedView, Lab, OpenLesson, Shown, StepPhase};
 use crate::state::backend::Backend;
 
 /// A moment of a step's motion. Its shares are of that motion's length.
@@ -41,7 +41,7 @@ impl Shown {
     }
 }
 
-impl Course {
+impl OpenLesson {
     fn shown_mut(&mut self) -> Option<&mut Shown> {
         self.step_player.as_mut()?.shown.as_mut()
     }
@@ -129,9 +129,9 @@ impl Course {
 
 impl Lab {
     /// Pauses a step that has started, and lets `go` move it.
-    fn move_in_step(&self, go: &dyn Fn(&mut Course, &mut Backend)) {
+    fn move_in_step(&self, go: &dyn Fn(&mut OpenLesson, &mut Backend)) {
         self.change(|state| {
-            let has_started = |course: &&mut Course| course.shown().is_some_and(|it| it.phase != StepPhase::Ready);
+            let has_started = |course: &&mut OpenLesson| course.shown().is_some_and(|it| it.phase != StepPhase::Ready);
             if let Some(course) = state.course.as_mut().filter(has_started) {
                 state.playback.pause();
                 go(course, &mut state.backend);

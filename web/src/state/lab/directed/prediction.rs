@@ -7,7 +7,7 @@ use lab_lessons::{
     step::{Captions, Outcome, StepSpec},
 };
 
-use super::{Course, StepPhase, StepPlayer};
+use super::{OpenLesson, StepPhase, StepPlayer};
 use crate::state::{
     backend::Backend,
     lab::{
@@ -17,7 +17,7 @@ use crate::state::{
     saved::Answer,
 };
 
-impl Course {
+impl OpenLesson {
     /// Poses the step's prediction, if it has one, and keeps that in the phase of the step.
     pub(in super::super) fn follow_prediction(&mut self, backend: &Backend) {
         let step = self.progress.step;
@@ -27,7 +27,7 @@ impl Course {
         let (opening, outcome, phase) = match (&step_player.shown, step_player.live.get(&step)) {
             (Some(shown), _) => (&shown.run.plan.opening, Some(&shown.run.outcome), shown.phase),
             (None, Some((opening, Some(ending)))) => (opening, Some(&ending.outcome), StepPhase::Done),
-            (None, Some((opening, None))) if self.stepper.has_started => (opening, None, StepPhase::Started),
+            (None, Some((opening, None))) if self.steps.has_started => (opening, None, StepPhase::Started),
             (None, Some((opening, None))) => (opening, None, StepPhase::Ready),
             (None, None) => return,
         };

@@ -8,7 +8,7 @@ use lab_lessons::{
 };
 use lab_sim::goal::Value;
 
-use super::{super::Span, Course, Lab, StepPhase, StepPlayer};
+use super::{super::Span, Lab, OpenLesson, StepPhase, StepPlayer};
 use crate::state::backend::{Backend, Sim};
 
 pub(super) struct FreeStep {
@@ -109,7 +109,7 @@ impl StepPlayer {
     }
 }
 
-impl Course {
+impl OpenLesson {
     /// Whether `values` change a setting of a step whose moment has not been chosen. They have no result yet.
     fn awaits_moment(&self, values: &[Value]) -> bool {
         let step = self.progress.step;

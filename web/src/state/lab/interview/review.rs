@@ -16,7 +16,7 @@ use crate::{
     base::route::Review,
     state::{
         backend::{Backend, Session, Sim},
-        lab::{Ctx, Lab, course::Course, open::SEED},
+        lab::{Ctx, Lab, course::OpenLesson, open::SEED},
         saved::{Answer, HIDDEN_FAULT, InterviewAttempt, Origin, SavedPosition, level_gap},
     },
 };
@@ -111,7 +111,7 @@ fn of_prediction(ctx: &Ctx, answer: &Answer) -> Option<Lab> {
     let SavedPosition { mut answers, tries, passed, .. } = ctx.saved().places.remove(&lesson.name).unwrap_or_default();
     answers.remove(&answer.quiz);
     let left = SavedPosition { step_name: Some(name.into()), tries, answers, passed, ..SavedPosition::default() };
-    let (course, backend) = Course::reviewing(ctx, lesson, left).ok()?;
+    let (course, backend) = OpenLesson::reviewing(ctx, lesson, left).ok()?;
     Some(Lab::with_course(course, backend))
 }
 

@@ -23,7 +23,7 @@ use lab_lessons::{Kind, Reply, interview::InterviewOptions, quiz::Question, step
 use yew::Callback;
 
 use self::driver::ScriptDriver;
-use super::{ActiveQuestion, Ctx, InterviewKind, Lab, Notification, Place, Snapshot, is_wait, simulate};
+use super::{ActiveQuestion, Ctx, InterviewKind, InterviewScreen, Lab, Notification, Snapshot, is_wait, simulate};
 use crate::state::words;
 
 const FRAME_MS: f64 = 250.0;
@@ -176,7 +176,7 @@ fn begin_interview(lab: &Lab, arguments: &str) {
 /// Returns the question that the page shows.
 fn question_of(snapshot: &Snapshot) -> Option<&ActiveQuestion> {
     if let Some(interview) = &snapshot.interview {
-        return if let Place::Asking { active, .. } = &interview.place { Some(active) } else { None };
+        return if let InterviewScreen::Asking { active, .. } = &interview.place { Some(active) } else { None };
     }
     if let Some(quiz) = &snapshot.quiz {
         return quiz.stage.question();

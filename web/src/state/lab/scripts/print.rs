@@ -6,7 +6,8 @@ use lab_runtime::view::{ClusterView, ProcessState};
 use super::question_of;
 use crate::state::{
     lab::{
-        ActiveQuestion, CourseView, DirectedView, Environment, InterviewView, Lab, Phase, Place, QuizStage, QuizView,
+        ActiveQuestion, DirectedView, Environment, InterviewScreen, InterviewView, Lab, OpenLessonView, Phase,
+        QuizStage, QuizView,
     },
     saved::{Answer, Readiness, SavedProgress},
 };
@@ -39,7 +40,7 @@ fn verdict(is_right: bool) -> &'static str {
     if is_right { "right" } else { "wrong" }
 }
 
-fn lesson(lab: &Lab, course: &CourseView) -> Vec<String> {
+fn lesson(lab: &Lab, course: &OpenLessonView) -> Vec<String> {
     let name = &lab.lesson().expect("a lesson").steps[course.step].name;
     let phase = course.directed.as_ref().map_or(course.scene.phase, |step| step.phase);
     let mut lines = vec![format!("step {} of {}, {name}: {phase:?}", course.step + 1, course.steps)];
@@ -96,11 +97,11 @@ fn interview(interview: &InterviewView) -> Vec<String> {
     let attempt = &interview.attempt;
     let number = format!("{} {} of {}", interview.review.unwrap_or("Question"), attempt.at + 1, attempt.rounds.len());
     let mut lines = vec![match &interview.place {
-        Place::Choosing => "the form".into(),
-        Place::Open(id) => format!("{number}: the open question {id}"),
-        Place::Asking { topic, .. } => format!("{number}: {topic}"),
-        Place::Unavailable => format!("{number}: {:?}", interview.error),
-        Place::Done => "the report".into(),
+        InterviewScreen::Choosing => "the form".into(),
+        InterviewScreen::Open(id) => format!("{number}: the open question {id}"),
+        InterviewScreen::Asking { topic, .. } => format!("{number}: {topic}"),
+        InterviewScreen::Unavailable => format!("{number}: {:?}", interview.error),
+        InterviewScreen::Done => "the report".into(),
     }];
 
     for outcome in &attempt.outcomes {
