@@ -15,7 +15,7 @@ use crate::{
         context::use_lab,
         lab::{ActiveQuestion, Lab, OpenLessonView, StepPhase, Verdict},
         path::{self, NextLink},
-        saved::{SavedPosition, SavedProgress},
+        saved::SavedProgress,
     },
     views::widgets::markdown::formatted,
 };
@@ -182,7 +182,7 @@ fn show_task() {
 
 /// Restarts the current lesson by deleting the learner's saved position in it and reloading the page.
 pub(super) fn restart(lab: &Lab) {
-    lab.lesson().iter().for_each(|lesson| SavedPosition::remove(&lesson.name));
+    lab.remove_position();
     let _ = gloo::utils::window().location().reload();
 }
 

@@ -6,14 +6,17 @@ use lab_lessons::{Lesson, StepKind};
 use lab_runtime::{machine::Time, view::Action};
 
 use super::{
-    Lab, Mode, State,
+    Effect, Lab, Mode, State,
     baseline::{MAX_BLOCKING_MS, check_setting},
     course::OpenLesson,
     quiz::Quiz,
     run_until::RunTarget,
     what_if::WhatIf,
 };
-use crate::state::backend::{Backend, Session, Sim, Step};
+use crate::state::{
+    backend::{Backend, Session, Sim, Step},
+    saved::Update,
+};
 
 impl Lab {
     // Playback.
@@ -167,6 +170,13 @@ impl Lab {
     /// Returns the current lesson, if there is one.
     pub fn lesson(&self) -> Option<Rc<Lesson>> {
         self.read(|state| state.course.as_ref().map(|course| course.lesson().clone()))
+    }
+
+    /// Removes the learner's saved position in the lesson, so that a reload starts it again.
+    pub(crate) fn remove_position(&self) {
+        if let Some(lesson) = self.lesson() {
+            self.emit(Effect::Save(Update::Restart(lesson.name.clone())));
+        }
     }
 
     pub(super) fn change_course(&self, change: impl FnOnce(&mut OpenLesson)) {

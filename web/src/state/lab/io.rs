@@ -1,4 +1,4 @@
-//! The controller's whole interface with the outside, as `Machine` has one: time and stored state come in through
+//! The controller's interface for I/O, as `Machine` has one: time and stored state come in through
 //! [`Environment`], and each [`Effect`] goes out to a [`Driver`]. One driver is the browser, and the scripts have another.
 
 use std::{cell::RefCell, ops::Deref, rc::Rc};

@@ -152,14 +152,6 @@ pub struct SavedPosition {
     pub passed: bool,
 }
 
-impl SavedPosition {
-    pub fn remove(lesson: &str) {
-        let mut saved = SavedProgress::load();
-        saved.places.remove(lesson);
-        saved.store();
-    }
-}
-
 impl SavedProgress {
     pub fn load() -> Self {
         let (mut saved, mut unreadable) = Self::read_stored();

@@ -12,6 +12,8 @@ pub(crate) enum Update {
         progress: LessonProgress,
     },
     Position(Box<SavedPosition>),
+    /// Removes the position in this lesson, which then opens at its start.
+    Restart(String),
     Answer(Box<Answer>),
     /// An answer to a lesson's question. Only the first one counts towards testing out of that lesson.
     FirstAnswer {
@@ -31,6 +33,7 @@ impl SavedProgress {
                 self.places.insert(position.lesson.clone(), *position);
                 self.evict_oldest();
             }
+            Update::Restart(lesson) => _ = self.places.remove(&lesson),
             Update::Answer(answer) => {
                 self.answers.push(*answer);
                 self.evict_oldest();

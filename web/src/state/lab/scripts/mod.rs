@@ -1,16 +1,22 @@
 //! The controller's scripted tests, in `web/testdata/lab`. They send the page's own commands, without a browser.
 //!
+//! Every file there is a script. A blank line ends a case, whose expected output follows `----`.
+//!
 //! | Command | Meaning |
 //! |---|---|
-//! | `open ADDRESS`, `reload` | Opens a page, with what earlier pages have stored |
-//! | `days N`, `seed N` | Moves the time of day, and sets the result of every random choice |
-//! | `view WHAT` | Prints a part of the page or of the stored progress, as `print.rs` lists |
+//! | `open ADDRESS`, `reload` | Opens `lesson=`, `question=`, `review=`, `interview` or `scenario=`, with what earlier pages have stored. `base/route.rs` describes them. |
+//! | `days N`, `seed N` | Advances the clock by N days, and sets the result of every random choice |
+//! | `view lesson`, `view quiz`, `view interview` | Prints the place in that activity, and its question |
+//! | `view cluster` | Prints the processes and links that have a fault |
+//! | `view progress`, `view review`, `view topics` | Prints the lessons that were opened, the concepts that are due, and the scores |
 //! | `play` | Plays until playback stops by itself |
 //! | `act LINE` | Performs a line of the console |
 //! | `choose right`, `choose wrong`, `type TEXT`, `lock-in` | Edits and submits an answer. `answer` chooses and locks in. |
-//! | `next`, `back`, `perform`, `restore`, `knobs VALUE...`, `undo` | A lesson's buttons |
+//! | `next`, `back`, `perform`, `restore`, `knobs VALUE...`, `undo`, `restart` | A lesson's buttons |
 //! | `quiz-me`, `break-something`, `continue-from-copy`, `skip`, `end-quiz` | The buttons of "Quiz me" |
-//! | `interview MINUTES TOPIC`, `sure`, `reveal TEXT`, `tick N`, `next-question`, `end-interview` | An interview's buttons |
+//! | `interview LEVEL MINUTES TOPIC` | Begins an interview without a countdown |
+//! | `sure`, `not-sure` | States the confidence, which `interview` and `question=` need before an answer is locked in |
+//! | `reveal TEXT`, `tick N`, `next-question`, `follow-up`, `end-interview` | An interview's other buttons |
 //!
 //! Each command also prints the answers that it stores, and its notifications.
 
@@ -108,6 +114,7 @@ fn press(lab: &Lab, verb: &str, rest: &str) {
         "restore" => lab.restore_step(),
         "knobs" => set_knobs(lab, step(), rest),
         "undo" => lab.undo_move(),
+        "restart" => lab.remove_position(),
 
         "quiz-me" => lab.quiz_me(),
         "break-something" => lab.break_something(),
@@ -116,10 +123,10 @@ fn press(lab: &Lab, verb: &str, rest: &str) {
         "end-quiz" => lab.end_quiz(),
 
         "interview" => begin_interview(lab, rest),
-        "sure" => lab.set_confidence(true),
+        "sure" | "not-sure" => lab.set_confidence(verb == "sure"),
         "reveal" => lab.reveal_model_answer(rest.into()),
         "tick" => lab.toggle_key_point(rest.parse::<usize>().expect("a key point's number") - 1),
-        "next-question" => lab.next_question(false),
+        "next-question" | "follow-up" => lab.next_question(verb == "follow-up"),
         "end-interview" => lab.end_interview(),
         _ => panic!("unknown command {verb}"),
     }
@@ -159,9 +166,11 @@ fn set_knobs(lab: &Lab, step: usize, values: &str) {
 }
 
 fn begin_interview(lab: &Lab, arguments: &str) {
-    let (minutes, topic) = arguments.split_once(' ').expect("minutes and a topic");
+    let [level, minutes, topic] = Vec::from_iter(arguments.splitn(3, ' '))[..] else {
+        panic!("expected LEVEL MINUTES TOPIC")
+    };
     let options = InterviewOptions {
-        level: "I".into(),
+        level: level.into(),
         modules: [topic.into()].into(),
         minutes: minutes.parse().expect("minutes"),
         ..InterviewOptions::default()
