@@ -148,7 +148,7 @@ impl Context<'_> {
 
     /// Returns the events since the lesson began.
     fn events(&self) -> impl DoubleEndedIterator<Item = &ObservedEvent> + Clone {
-        self.progress.evidence.events_since(0)
+        ObservedEvent::since(&self.progress.evidence, 0)
     }
 
     fn value(&self, expr: &Expr) -> Value {

@@ -85,7 +85,7 @@ impl StepParticipants {
         };
         participants.terms.retain(|term| is_introduced(lesson, plan.opening.step, term));
 
-        for event in ending.evidence.events_since(0) {
+        for event in ObservedEvent::since(&ending.evidence, 0) {
             let (partition, role): (_, fn(NodeId) -> Role) = match &event.kind {
                 EventKind::RecordBuffered { partition, .. } | EventKind::BatchSent { partition, .. } => {
                     (partition, Role::Writer)

@@ -203,7 +203,7 @@ impl Plan {
 
     /// Returns the step's own events up to `progress`.
     pub(super) fn events<'a>(&self, progress: &'a Progress) -> impl DoubleEndedIterator<Item = &'a ObservedEvent> {
-        progress.evidence.events_since(self.opening.since)
+        ObservedEvent::since(&progress.evidence, self.opening.since)
     }
 
     fn add_rows(&mut self, text: &str, spec: &StepSpec, view: &ClusterView) -> Option<()> {

@@ -2,6 +2,7 @@
 
 use lab_picture::system::is_relevant;
 use lab_runtime::trace::{Event, EventKind};
+use lab_sim::goal::ObservedEvent;
 
 use super::run::Moment;
 
@@ -21,7 +22,7 @@ impl ApplicationEvents {
             numbered.filter(|(_, it)| is_relevant(&it.kind)).map(|(number, it)| (number, it.clone())).collect();
 
         let mut writes = Vec::new();
-        for event in ending.progress.evidence.events_since(0) {
+        for event in ObservedEvent::since(&ending.progress.evidence, 0) {
             let EventKind::BatchSent { partition, .. } = &event.kind else { continue };
             let write = (event.node_name.clone(), partition.topic.clone());
             if !writes.contains(&write) {

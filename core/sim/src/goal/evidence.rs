@@ -35,7 +35,7 @@ pub struct Evidence {
     pub(super) marks: SortedMap<String, ClusterView>,
     pub(super) facts: Vec<Fact>,
     /// They are shared, because every fork of a lesson clones the evidence.
-    events: Vec<Arc<ObservedEvent>>,
+    pub(super) events: Vec<Arc<ObservedEvent>>,
     pub(super) stored: StoredRecords,
     pub learner: Learner,
     /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
@@ -140,11 +140,6 @@ impl Evidence {
 
     pub fn facts(&self) -> &[Fact] {
         &self.facts
-    }
-
-    /// Returns the events from which the facts were derived, except for frames. It begins at the sequence number `since`.
-    pub fn events_since(&self, since: u64) -> impl DoubleEndedIterator<Item = &ObservedEvent> + Clone {
-        self.events[self.events.partition_point(|event| event.number < since)..].iter().map(Arc::as_ref)
     }
 
     /// Returns how many milliseconds `condition` has been continuously true. Returns `None` if it is currently false,

@@ -1,5 +1,7 @@
 //! Typed events for code that reads a cluster's history. Expressions read the same history by name, as facts.
 
+use std::sync::Arc;
+
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     machine::Time,
@@ -38,6 +40,13 @@ pub struct ObservedRecord {
 }
 
 impl ObservedEvent {
+    /// Returns the events from which the facts of `evidence` were derived, except for frames. It begins at the sequence
+    /// number `first`.
+    pub fn since(evidence: &Evidence, first: u64) -> impl DoubleEndedIterator<Item = &Self> + Clone {
+        let events = &evidence.events;
+        events[events.partition_point(|event| event.number < first)..].iter().map(Arc::as_ref)
+    }
+
     /// `known` is the history before `event`.
     pub(super) fn new(event: &Event, known: &Evidence) -> Self {
         let consumer = known.consumer(event.node);

@@ -32,7 +32,7 @@ impl Context<'_> {
         // Behind a serializer, the value is no longer the one that was written in the lesson.
         let is_new = self.spec.lines.iter().any(|line| self.record_of(outline, line).is_some());
         let since = if is_new { self.plan.opening.since } else { 0 };
-        let produced = Vec::from_iter(self.progress.evidence.events_since(since).filter_map(produced_tile));
+        let produced = Vec::from_iter(ObservedEvent::since(&self.progress.evidence, since).filter_map(produced_tile));
         let is_sent = |tile: &&Tile| {
             produced.iter().any(|it| it.key == tile.key && (outline.has_registry || it.value == tile.value))
         };
@@ -77,7 +77,7 @@ impl Context<'_> {
 
         let since = if outline.logs.len() == 1 { 0 } else { self.plan.opening.since };
         let mut received = Vec::new();
-        for event in self.progress.evidence.events_since(since).filter(|it| it.node_name == reader) {
+        for event in ObservedEvent::since(&self.progress.evidence, since).filter(|it| it.node_name == reader) {
             let EventKind::RecordsRead { partition, .. } = &event.kind else { continue };
             if outline.logs.iter().any(|(drawn, _)| drawn == partition) {
                 for place in event.records.iter().map(|record| (partition, record.offset)) {
