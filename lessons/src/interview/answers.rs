@@ -61,6 +61,9 @@ pub struct KeyPoint {
     pub text: String,
     /// The place in the course that teaches this key point of a model answer, if any.
     pub evidence: Option<Evidence>,
+    /// Whether it goes beyond the question, so that an answer is complete without it. Extras follow the other points.
+    #[serde(skip)]
+    pub is_extra: bool,
 }
 
 /// A reference to the lesson step or quiz question that teaches a key point. Key points are what a good answer to an
@@ -173,6 +176,8 @@ fn answer(words: &Words, id: &str) -> Result<Answer, String> {
     let weight = field("weight")?.parse().ok().filter(|weight| (1..=3).contains(weight));
     let (question, answer) = pair("follow-up")?;
     let (claim, correction) = pair("wrong")?;
+    let required = words.labels(id, "point").map(|line| key_point(line, false));
+    let extras = words.labels(id, "extra").map(|line| key_point(line, true));
     Ok(Answer {
         id: id.into(),
         level: level.into(),
@@ -181,7 +186,7 @@ fn answer(words: &Words, id: &str) -> Result<Answer, String> {
         module: field("module")?.into(),
         weight: weight.ok_or("the weight must be 1, 2 or 3")?,
         model: words.paragraphs(id).join(" "),
-        points: words.labels(id, "point").map(key_point).collect::<Result<_, _>>()?,
+        points: required.chain(extras).collect::<Result<_, _>>()?,
         follow_up: FollowUp { question, answer },
         mistake: Mistake { claim, correction },
         link: Link::parse(field("see")?)?,
@@ -189,9 +194,9 @@ fn answer(words: &Words, id: &str) -> Result<Answer, String> {
     })
 }
 
-fn key_point(line: &str) -> Result<KeyPoint, String> {
+fn key_point(line: &str, is_extra: bool) -> Result<KeyPoint, String> {
     let Some((text, evidence)) = line.split_once(" | ") else {
-        return Ok(KeyPoint { text: line.into(), evidence: None });
+        return Ok(KeyPoint { text: line.into(), evidence: None, is_extra });
     };
     let (kind, target) = match evidence.split_once(' ') {
         Some(("simulated", target)) => (EvidenceKind::Simulated, target),
@@ -200,7 +205,7 @@ fn key_point(line: &str) -> Result<KeyPoint, String> {
         _ => return Err(format!("unknown evidence {evidence:?}; write simulated, text or question, then LESSON/NAME")),
     };
     let (lesson, name) = place(target, if kind == EvidenceKind::Question { merged::question } else { merged::step })?;
-    Ok(KeyPoint { text: text.into(), evidence: Some(Evidence { kind, lesson, name }) })
+    Ok(KeyPoint { text: text.into(), evidence: Some(Evidence { kind, lesson, name }), is_extra })
 }
 
 /// Splits `LESSON/NAME` into the current names of both. `current` looks up that of a step or of a question.

@@ -66,6 +66,7 @@ fn every_answer_is_complete() {
         let sentences = answer.model.split(". ").count();
         assert!((3..=5).contains(&sentences), "{id}: {sentences} sentences");
         assert!((3..=5).contains(&answer.points.len()), "{id}: {} key points", answer.points.len());
+        assert!(!answer.points[0].is_extra, "{id}: every key point is an extra");
         // A point that a lesson teaches has that lesson's sources.
         let is_taught = answer.points.iter().all(|point| point.evidence.is_some());
         assert!(is_taught || !answer.citations.sources.is_empty(), "{id}: a point is in no lesson, so add `- source:`");

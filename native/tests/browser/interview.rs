@@ -124,7 +124,7 @@ async fn a_chain_ends_in_an_open_question_and_the_result_is_kept() {
     page.choose("checkbox", &model.points[0].text.replace('`', "")).await;
     page.reload().await;
     page.find("region", "Model answer").await;
-    assert_eq!(page.text(".iv-points legend small").await, format!("Self-assessed: 1 of {}", model.points.len()));
+    assert_eq!(page.text(".iv-points legend small").await, format!("Self-assessed: 1 of {}", required_points(model)));
     assert_eq!(page.text(".iv-given p").await, "a");
     assert_eq!(page.eval("document.querySelector('.iv-see').hash").await, model.link.address());
     page.screenshot("interview").await;
@@ -140,7 +140,7 @@ async fn a_chain_ends_in_an_open_question_and_the_result_is_kept() {
         page.find("region", "Questions to revise").await;
         let scores = page.text(".iv-score").await;
         assert!(
-            scores.ends_with(&format!(" of 2\nMarked\n2 of {}\nSelf-assessed", model.points.len() + 1)),
+            scores.ends_with(&format!(" of 2\nMarked\n2 of {}\nSelf-assessed", required_points(model) + 1)),
             "{scores}"
         );
         let open = page.text("details[open]:has(.iv-missed) .iv-model p").await;
@@ -200,7 +200,7 @@ async fn a_follow_up_runs_on_the_cluster_and_a_missed_point_returns() {
     page.press_button("See the results").await;
 
     page.find("region", "Key points to review").await;
-    let (scores, points) = (page.text(".iv-score").await, model.points.len());
+    let (scores, points) = (page.text(".iv-score").await, required_points(model));
     assert!(scores.ends_with(&format!(" of 1\nMarked\n{} of {}\nSelf-assessed", points - 1, points + 1)), "{scores}");
     let missed = page.text(".iv-due li").await;
     assert!(missed.starts_with(&model.points[0].text.replace('`', "")) && missed.lines().count() == 1, "{missed}");
@@ -301,4 +301,8 @@ async fn computed_and_quoted_questions_of_each_kind_can_be_answered() {
     }
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     candidate.page.close().await;
+}
+
+fn required_points(model: &answers::Answer) -> usize {
+    model.points.iter().filter(|point| !point.is_extra).count()
 }

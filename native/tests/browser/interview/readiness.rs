@@ -50,7 +50,7 @@ async fn answers_of_every_release_count_under_their_topics_and_a_failed_download
     let expected = [
         "Topics and partitions: Weak. Self-assessed: 0/3",
         "Replication: Weak. Marked: 0/5",
-        "Consumer groups: Weak: too few marked. Marked: 1/1",
+        "Consumer groups: Right so far. Marked: 1/1",
         "Offsets and delivery: Weak. Marked: 0/1, Self-assessed: 0/1",
         "KRaft controllers: Weak. Marked: 0/1",
         "Security: Weak. Self-assessed: 0/1",

@@ -116,10 +116,16 @@ fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
             <fieldset class="iv-points">
                 <legend>
                     { if outcome.is_follow_up { "Did your answer match?" } else { "Which key points did you cover?" } }
-                    <small>{ format!("Self-assessed: {} of {}", outcome.score(), outcome.points.len()) }</small>
+                    <small>{ format!("Self-assessed: {} of {}", outcome.score(), outcome.possible()) }</small>
                 </legend>
-                <div>{ for outcome.points.iter().enumerate().map(point) }</div>
+                <div>{ for outcome.points.iter().enumerate().take(outcome.possible()).map(point) }</div>
             </fieldset>
+            if outcome.extras > 0 {
+                <fieldset class="iv-points is-extra">
+                    <legend>{ "Beyond the question, and not scored" }</legend>
+                    <div>{ for outcome.points.iter().enumerate().skip(outcome.possible()).map(point) }</div>
+                </fieldset>
+            }
             if !outcome.is_follow_up {
                 <p class="iv-mistake"><b>{ "Common wrong answer: " }</b><q>{ filled(&model.mistake.claim) }</q>{ " " }{ filled(&model.mistake.correction) }</p>
                 <a class="iv-see" href={model.link.address()}>

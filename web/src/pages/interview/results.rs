@@ -192,7 +192,7 @@ fn verdict(attempt: &InterviewAttempt, outcome: &Outcome) -> String {
     match outcome.points[..] {
         _ if outcome.is_skipped => "Skipped".into(),
         _ if attempt.is_self_assessed(outcome) => {
-            format!("{} of {}, self-assessed", outcome.score(), outcome.points.len())
+            format!("{} of {}, self-assessed", outcome.score(), outcome.possible())
         }
         [(_, true)] => "Correct".into(),
         _ if outcome.was_sure => "Incorrect, although you were sure".into(),

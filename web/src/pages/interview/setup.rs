@@ -75,7 +75,7 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let missed = due.iter().filter(|answer| !answer.right).count();
     let note = match options.modules.len() {
         0 => "Select at least one topic.".into(),
-        count => format!("{count} of {} topics. Common and due questions are preferred.", readiness.topics.len()),
+        count => format!("{count} of {} topics. New and weak ones come first.", readiness.topics.len()),
     };
     html! {
         <div class="rd-page">

@@ -26,8 +26,8 @@ pub(super) fn tiles(topics: &[Topic], saved: &SavedProgress) -> Html {
 pub(super) fn tile(topic: &Topic, saved: &SavedProgress) -> Html {
     let (class, glyph) = match topic.standing() {
         Standing::Solid => ("is-solid", Some("done")),
-        Standing::Weak if topic.has_mistakes() => ("is-weak", Some("x")),
-        Standing::Weak => ("is-unproven", Some("half")),
+        Standing::RightSoFar => ("is-right", Some("half")),
+        Standing::Weak => ("is-weak", Some("x")),
         Standing::NotAsked => ("is-new", None),
     };
     html! {
@@ -45,15 +45,16 @@ pub(super) fn description(topic: &Topic, saved: &SavedProgress) -> String {
 }
 
 pub(super) fn totals(readiness: &Readiness) -> Html {
-    let count = |standing| readiness.topics.iter().filter(|topic| topic.standing() == standing).count();
-    let [solid, weak, new] = [Standing::Solid, Standing::Weak, Standing::NotAsked].map(count);
-    html! { <p class="iv-note">{ format!("{solid} solid, {weak} weak, {new} not yet asked. Solid means that {SOLID} of your last {RECENT} marked questions were right.") }</p> }
+    let count = |standing| readiness.with_standing(standing).len();
+    let [solid, right, weak, new] =
+        [Standing::Solid, Standing::RightSoFar, Standing::Weak, Standing::NotAsked].map(count);
+    html! { <p class="iv-note">{ format!("{solid} solid, {right} right so far, {weak} weak, {new} not yet asked. Solid means that {SOLID} of your last {RECENT} marked questions were right.") }</p> }
 }
 
 pub(super) fn rule() -> Html {
     let text = "Lessons, Quiz me and interviews all count, at any level. Each question counts once, with your latest answer. \
         A mistake that you correct within a day still counts. \
-        A self-assessed answer is right if it has every key point, but cannot make a topic solid. A prediction before its \
+        A self-assessed answer is right if it has every key point that the question asked for, but cannot make a topic solid. A prediction before its \
         idea is taught does not count. None of this predicts the result of a real interview.";
     html! { <p class="iv-note rd-rule">{ text }</p> }
 }
@@ -61,8 +62,8 @@ pub(super) fn rule() -> Html {
 fn standing(topic: &Topic) -> &'static str {
     match topic.standing() {
         Standing::Solid => "Solid",
-        Standing::Weak if topic.has_mistakes() => "Weak",
-        Standing::Weak => "Weak: too few marked",
+        Standing::RightSoFar => "Right so far",
+        Standing::Weak => "Weak",
         Standing::NotAsked => "Not yet asked",
     }
 }

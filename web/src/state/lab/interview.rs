@@ -433,6 +433,7 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
         question: question.clone(),
         expected: vec![expected.clone()],
         points: points.into_iter().map(|point| (point, false)).collect(),
+        extras: if is_follow_up { 0 } else { model.points.iter().filter(|point| point.is_extra).count() },
         lesson: model.link.lesson.clone(),
         step: Some(model.link.step.clone()),
         ..Outcome::default()

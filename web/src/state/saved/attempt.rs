@@ -59,6 +59,9 @@ pub(crate) struct Outcome {
     /// The key points on which the answer is scored, each with whether the learner covered it. A follow-up or a
     /// question that the simulator answers is simply right or wrong, so it has one point with empty text.
     pub points: Vec<(String, bool)>,
+    /// How many of the last `points` go beyond the question, and so are not scored.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub extras: usize,
     pub is_skipped: bool,
     pub was_sure: bool,
     /// The name of the lesson that teaches the question's subject. The results page links to this lesson.
@@ -66,18 +69,31 @@ pub(crate) struct Outcome {
     pub step: Option<String>,
 }
 
+fn is_zero(number: &usize) -> bool {
+    *number == 0
+}
+
 impl Outcome {
+    /// Returns the number of key points that the question asked for.
+    pub(crate) fn possible(&self) -> usize {
+        self.points.len().saturating_sub(self.extras)
+    }
+
+    fn scored_points(&self) -> impl Iterator<Item = &(String, bool)> {
+        self.points.iter().take(self.possible())
+    }
+
     pub(crate) fn score(&self) -> usize {
-        self.points.iter().filter(|(_, is_covered)| *is_covered).count()
+        self.scored_points().filter(|(_, is_covered)| *is_covered).count()
     }
 
     /// Returns the key points of an open question that the learner did not tick.
     pub(crate) fn missed(&self) -> impl Iterator<Item = &str> {
-        self.points.iter().filter(|(text, is_covered)| !is_covered && !text.is_empty()).map(|(text, _)| text.as_str())
+        self.scored_points().filter(|(text, is_covered)| !is_covered && !text.is_empty()).map(|(text, _)| text.as_str())
     }
 
     pub(crate) fn is_complete(&self) -> bool {
-        self.score() == self.points.len()
+        self.score() == self.possible()
     }
 }
 
@@ -205,11 +221,16 @@ impl InterviewAttempt {
         self.at = self.rounds.len().min(self.at + usize::from(!self.second));
     }
 
+    /// Whether at least one question was answered, and none was missed or skipped.
+    pub(crate) fn is_faultless(&self) -> bool {
+        !self.outcomes.is_empty() && self.outcomes.iter().all(Outcome::is_complete)
+    }
+
     /// Returns (points scored, points available) so far, over the questions that the learner scored or else over those
     /// that the page marked.
     pub(crate) fn score(&self, is_self_assessed: bool) -> (usize, usize) {
         let outcomes = self.outcomes.iter().filter(|it| self.is_self_assessed(it) == is_self_assessed);
-        outcomes.fold((0, 0), |(scored, of), it| (scored + it.score(), of + it.points.len()))
+        outcomes.fold((0, 0), |(scored, of), it| (scored + it.score(), of + it.possible()))
     }
 
     /// Moves the remaining questions of merged lessons to those lessons' current clusters. The lessons must be loaded.

@@ -24,7 +24,7 @@ use lab_common::{
     sorted::{SortedMap, SortedSet},
     text::count,
 };
-pub(crate) use readiness::{RECENT, Readiness, SOLID, Standing, Topic, level_gap};
+pub(crate) use readiness::{Advice, RECENT, Readiness, SOLID, Standing, Topic, level_gap};
 use serde::{Deserialize, Serialize};
 pub(crate) use status::Status;
 pub(crate) use update::Update;

@@ -2,7 +2,9 @@
 //!
 //! A topic is solid if [`SOLID`] of its [`RECENT`] latest marked questions were answered correctly. A question counts once,
 //! with its latest answer, so repeating one question is not enough, and old mistakes drop out with practice. Correcting a
-//! mistake within a day does not count, because its verdict showed the answer.
+//! mistake within a day does not count, because its verdict showed the answer. Only a mistake makes a topic weak.
+
+use std::collections::BTreeSet;
 
 use lab_common::order::Order;
 use lab_lessons::interview::{LEVELS, modules};
@@ -11,11 +13,15 @@ use super::{Answer, SavedProgress, Scoring};
 
 pub(crate) const RECENT: usize = 5;
 pub(crate) const SOLID: usize = 4;
+/// The number of topics in one practice.
+const PRACTISED: usize = 2;
 const DAY_MS: f64 = 86_400_000.0;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
     Solid,
+    /// No counted answer was wrong, but too few were marked for the topic to be solid.
+    RightSoFar,
     Weak,
     NotAsked,
 }
@@ -38,6 +44,18 @@ pub(crate) struct Topic {
 pub(crate) struct Readiness {
     /// In the order of the course.
     pub topics: Vec<Topic>,
+}
+
+/// What a candidate should do after an interview.
+#[derive(Debug, PartialEq)]
+pub(crate) enum Advice {
+    /// Practise these weak topics.
+    Practise(Vec<Topic>),
+    /// Sit an interview on these topics, which have never been asked.
+    NewTopics(Vec<Topic>),
+    /// Answer enough marked questions to make these topics solid.
+    Confirm(Vec<Topic>),
+    AllSolid,
 }
 
 impl Answer {
@@ -73,20 +91,21 @@ impl Topic {
         match self.marked.of + self.self_assessed.of {
             0 => Standing::NotAsked,
             _ if self.marked.right >= SOLID => Standing::Solid,
-            _ => Standing::Weak,
+            _ if self.has_mistakes() => Standing::Weak,
+            _ => Standing::RightSoFar,
         }
     }
 
-    pub(crate) fn has_mistakes(&self) -> bool {
+    fn has_mistakes(&self) -> bool {
         self.marked.right < self.marked.of || self.self_assessed.right < self.self_assessed.of
     }
 
     /// Returns a sort key that is lowest for the weakest topic.
     fn strength(&self) -> [usize; 3] {
         let class = match self.standing() {
-            Standing::Weak if self.has_mistakes() => 0,
-            Standing::Weak => 1,
-            Standing::NotAsked => 2,
+            Standing::Weak => 0,
+            Standing::NotAsked => 1,
+            Standing::RightSoFar => 2,
             Standing::Solid => 3,
         };
         [class, self.marked.estimate(), self.self_assessed.estimate()]
@@ -107,12 +126,45 @@ impl Readiness {
         Self { topics: modules().into_iter().map(topic).collect() }
     }
 
-    /// Returns the two weakest topics.
-    pub(crate) fn weakest(&self) -> Vec<Topic> {
-        let mut topics = self.topics.clone();
+    /// Returns the topics that have this `standing`, the weakest first.
+    pub(crate) fn with_standing(&self, standing: Standing) -> Vec<Topic> {
+        let mut topics = Vec::from_iter(self.topics.iter().copied().filter(|topic| topic.standing() == standing));
         topics.order_by_key(Topic::strength);
-        topics.truncate(2);
         topics
+    }
+
+    /// Chooses what follows an interview. After a faultless one, new topics come before earlier mistakes.
+    pub(crate) fn advice(&self, was_faultless: bool) -> Advice {
+        let first = |standing| Vec::from_iter(self.with_standing(standing).into_iter().take(PRACTISED));
+        let weak = first(Standing::Weak);
+        let new = self.with_standing(Standing::NotAsked);
+        let unconfirmed = first(Standing::RightSoFar);
+
+        if !new.is_empty() && (was_faultless || weak.is_empty()) {
+            Advice::NewTopics(new)
+        } else if !weak.is_empty() {
+            Advice::Practise(weak)
+        } else if !unconfirmed.is_empty() {
+            Advice::Confirm(unconfirmed)
+        } else {
+            Advice::AllSolid
+        }
+    }
+
+    /// Returns those of the `chosen` topics that the next interview asks about. A topic that went well waits until all
+    /// have been asked.
+    pub(crate) fn next_topics(&self, chosen: &BTreeSet<String>) -> BTreeSet<String> {
+        let chosen_with = |standing| {
+            let names = self.with_standing(standing).into_iter().map(|topic| topic.name.to_owned());
+            names.filter(|name| chosen.contains(name)).collect::<BTreeSet<_>>()
+        };
+
+        let mut next = chosen_with(Standing::NotAsked);
+        if next.is_empty() {
+            return chosen.clone();
+        }
+        next.append(&mut chosen_with(Standing::Weak));
+        next
     }
 
     /// Returns a sort key that is lowest for what a candidate of `level` should review first: the questions nearest to
@@ -149,8 +201,8 @@ mod tests {
     fn only_four_different_marked_questions_make_a_topic_solid() {
         let standing = |answers: Vec<Answer>| readiness(answers).topics[0].standing();
         let many = |right, scoring| (0..20).map(move |number| Answer { scoring, ..answer("keys", number, right) });
-        assert_eq!(standing(vec![answer("keys", 0, true); 9]), Standing::Weak);
-        assert_eq!(standing(many(true, Scoring::SelfAssessed).collect()), Standing::Weak);
+        assert_eq!(standing(vec![answer("keys", 0, true); 9]), Standing::RightSoFar);
+        assert_eq!(standing(many(true, Scoring::SelfAssessed).collect()), Standing::RightSoFar);
         assert_eq!(standing(many(false, Scoring::Untaught).collect()), Standing::NotAsked);
 
         let retried = |count, at_ms| {
@@ -175,10 +227,27 @@ mod tests {
         let mut answers =
             [missed("keys", 0, "B"), missed("acls", 1, "A"), missed("isr", 2, "A"), missed("isr", 3, "I")];
         let readiness = readiness(answers.clone());
-        assert_eq!(readiness.weakest()[0].name, "Replication");
+        assert_eq!(readiness.with_standing(Standing::Weak)[0].name, "Replication");
 
         answers.order_by_key(|answer| readiness.priority(answer, "A"));
         assert_eq!(answers.map(|answer| answer.quiz), ["q2", "q1", "q3", "q0"]);
+    }
+
+    #[test]
+    fn the_advice_goes_from_mistakes_to_new_topics_to_solid_ones() {
+        let in_every_topic = |count| {
+            let first = |module| lab_lessons::course_entries().iter().find(|it| it.module == module).expect("a lesson");
+            modules().into_iter().flat_map(move |it| (0..count).map(move |number| answer(first(it).name, number, true)))
+        };
+        let mistake = || answer("keys", 9, false);
+
+        assert!(matches!(readiness([mistake()]).advice(false), Advice::Practise(it) if it.len() == 1));
+        assert!(
+            matches!(readiness([mistake()]).advice(true), Advice::NewTopics(it) if it.len() == modules().len() - 1)
+        );
+        assert!(matches!(readiness(in_every_topic(1).chain([mistake()])).advice(true), Advice::Practise(_)));
+        assert!(matches!(readiness(in_every_topic(1)).advice(true), Advice::Confirm(it) if it.len() == PRACTISED));
+        assert_eq!(readiness(in_every_topic(SOLID)).advice(true), Advice::AllSolid);
     }
 
     #[test]

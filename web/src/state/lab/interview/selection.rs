@@ -12,7 +12,7 @@ use lab_lessons::{
 use super::Interview;
 use crate::state::{
     lab::{Ctx, Lab},
-    saved::{Clock, InterviewAttempt, SOLID, level_gap},
+    saved::{Clock, InterviewAttempt, Readiness, SOLID, level_gap},
 };
 
 #[derive(Clone, Copy, PartialEq)]
@@ -31,7 +31,7 @@ impl Lab {
         let ctx = self.ctx();
         let options = InterviewOptions { seed: ctx.random_seed(), due: self.due_reviews(), ..options.clone() };
         let turns = match kind {
-            InterviewKind::Untimed | InterviewKind::Timed => interview_turns(&options),
+            InterviewKind::Untimed | InterviewKind::Timed => interview_turns(&ctx, &options),
             InterviewKind::Practice => practice_turns(&ctx, &options),
         };
 
@@ -56,10 +56,14 @@ impl Lab {
     }
 }
 
-fn interview_turns(options: &InterviewOptions) -> Vec<Turn> {
+fn interview_turns(ctx: &Ctx, options: &InterviewOptions) -> Vec<Turn> {
     let mut sources = lessons();
     sources.extend(lab_lessons::lesson(cluster_quiz::NAME));
-    interview::select(&sources, answers::all(), options)
+
+    let modules = Readiness::of(&ctx.saved()).next_topics(&options.modules);
+    let turns = interview::select(&sources, answers::all(), &InterviewOptions { modules, ..options.clone() });
+    // The remaining topics may have no questions at this level.
+    if turns.is_empty() { interview::select(&sources, answers::all(), options) } else { turns }
 }
 
 /// Selects [`SOLID`] marked questions and an open one from each topic. Missed ideas come first, then the questions nearest

@@ -14,7 +14,9 @@
 //! | `choose right`, `choose wrong`, `type TEXT`, `lock-in` | Edits and submits an answer. `answer` chooses and locks in. |
 //! | `next`, `back`, `perform`, `restore`, `knobs VALUE...`, `undo`, `restart` | A lesson's buttons |
 //! | `quiz-me`, `break-something`, `continue-from-copy`, `skip`, `end-quiz` | The buttons of "Quiz me" |
-//! | `interview LEVEL MINUTES TOPIC` | Begins an interview without a countdown |
+//! | `interview LEVEL MINUTES TOPIC,TOPIC...` | Begins an interview without a countdown |
+//! | `sit-perfectly` | Answers all its remaining questions in full |
+//! | `view advice` | Prints where the report leads |
 //! | `sure`, `not-sure` | States the confidence, which `interview` and `question=` need before an answer is locked in |
 //! | `reveal TEXT`, `tick N`, `next-question`, `follow-up`, `end-interview` | An interview's other buttons |
 //!
@@ -127,6 +129,7 @@ fn press(lab: &Lab, verb: &str, rest: &str) {
         "reveal" => lab.reveal_model_answer(rest.into()),
         "tick" => lab.toggle_key_point(rest.parse::<usize>().expect("a key point's number") - 1),
         "next-question" | "follow-up" => lab.next_question(verb == "follow-up"),
+        "sit-perfectly" => sit_perfectly(lab),
         "end-interview" => lab.end_interview(),
         _ => panic!("unknown command {verb}"),
     }
@@ -166,12 +169,12 @@ fn set_knobs(lab: &Lab, step: usize, values: &str) {
 }
 
 fn begin_interview(lab: &Lab, arguments: &str) {
-    let [level, minutes, topic] = Vec::from_iter(arguments.splitn(3, ' '))[..] else {
-        panic!("expected LEVEL MINUTES TOPIC")
+    let [level, minutes, topics] = Vec::from_iter(arguments.splitn(3, ' '))[..] else {
+        panic!("expected LEVEL MINUTES TOPICS")
     };
     let options = InterviewOptions {
         level: level.into(),
-        modules: [topic.into()].into(),
+        modules: topics.split(',').map(String::from).collect(),
         minutes: minutes.parse().expect("minutes"),
         ..InterviewOptions::default()
     };
@@ -179,6 +182,24 @@ fn begin_interview(lab: &Lab, arguments: &str) {
     match lab.select_turns(InterviewKind::Untimed, &options) {
         Ok(rounds) => lab.begin_interview(InterviewKind::Untimed, &options, rounds),
         Err(why) => lab.notify_error(why),
+    }
+}
+
+fn sit_perfectly(lab: &Lab) {
+    while let Some(interview) = lab.snapshot().interview.as_ref().filter(|it| it.place != InterviewScreen::Done) {
+        match (&interview.place, interview.attempt.outcome()) {
+            (InterviewScreen::Open(_), None) => lab.reveal_model_answer(String::new()),
+            (InterviewScreen::Open(_), Some(outcome)) => {
+                (0..outcome.possible()).for_each(|point| lab.toggle_key_point(point));
+                lab.next_question(false);
+            }
+            _ => {
+                choose(lab, "right");
+                lab.set_confidence(true);
+                lab.lock_in();
+                lab.next_question(false);
+            }
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use crate::state::{
         ActiveQuestion, DirectedView, Environment, InterviewScreen, InterviewView, Lab, OpenLessonView, Phase,
         QuizStage, QuizView,
     },
-    saved::{Answer, Readiness, SavedProgress},
+    saved::{Advice, Answer, Readiness, SavedProgress},
 };
 
 pub(super) fn view(lab: &Lab, environment: &dyn Environment, what: &str) -> String {
@@ -23,6 +23,7 @@ pub(super) fn view(lab: &Lab, environment: &dyn Environment, what: &str) -> Stri
         "progress" => progress(&saved),
         "review" => Vec::from_iter(saved.due(environment.unix_ms()).into_keys().map(|it| format!("due: {it}"))),
         "topics" => topics(&saved),
+        "advice" => vec![advice(&saved)],
         _ => panic!("unknown view {what}"),
     };
 
@@ -105,7 +106,7 @@ fn interview(interview: &InterviewView) -> Vec<String> {
     }];
 
     for outcome in &attempt.outcomes {
-        let score = format!("{} of {}", outcome.score(), outcome.points.len());
+        let score = format!("{} of {}", outcome.score(), outcome.possible());
         lines.push(format!("result {}: {}", outcome.round + 1, if outcome.is_skipped { "skipped" } else { &score }));
     }
     lines
@@ -134,7 +135,18 @@ fn topics(saved: &SavedProgress) -> Vec<String> {
     let mut lines = Vec::new();
     for topic in Readiness::of(saved).topics.iter().filter(|it| it.marked.of + it.self_assessed.of > 0) {
         let [marked, own] = [topic.marked, topic.self_assessed].map(|tally| format!("{}/{}", tally.right, tally.of));
-        lines.push(format!("{}: marked {marked}, self-assessed {own}", topic.name));
+        lines.push(format!("{}: {:?}, marked {marked}, self-assessed {own}", topic.name, topic.standing()));
     }
     lines
+}
+
+fn advice(saved: &SavedProgress) -> String {
+    let was_faultless = saved.attempt.as_ref().expect("an interview").is_faultless();
+    let (what, topics) = match Readiness::of(saved).advice(was_faultless) {
+        Advice::Practise(topics) => ("practise", topics),
+        Advice::NewTopics(topics) => return format!("go on to {} new topics", topics.len()),
+        Advice::Confirm(topics) => ("make solid", topics),
+        Advice::AllSolid => return "every topic is solid".into(),
+    };
+    format!("{what}: {}", Vec::from_iter(topics.iter().map(|topic| topic.name)).join(", "))
 }
