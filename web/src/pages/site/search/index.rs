@@ -82,6 +82,10 @@ impl Index {
             hit.is_near_miss |= hit.item.kind == Kind::Message && query.contains(": ");
         }
         let is_answered = !found.pages.is_empty() || ranked.iter().any(|hit| !hit.is_near_miss);
+        if form == Form::Sentence && !query.contains(": ") {
+            // No page is likely to have every word of a sentence, so a missing one does not make a near miss.
+            ranked.iter_mut().for_each(|hit| hit.is_near_miss = false);
+        }
 
         let mut hits = Vec::new();
         for index in found.pages {
@@ -450,6 +454,12 @@ mod tests {
             ("materialized view", "#lesson=event-sourcing"),
         ]);
         assert!(addresses("Kafka Manager")[0].starts_with("#handbook=operations/"));
+    }
+
+    #[test]
+    fn the_answer_to_a_sentence_is_no_near_miss() {
+        let hits = INDEX.search("how do I configure log retention");
+        assert!(hits[0].item.title.contains("Retention") && !hits[0].is_near_miss);
     }
 
     #[test]
