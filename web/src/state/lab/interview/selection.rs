@@ -4,16 +4,19 @@ use std::collections::BTreeMap;
 
 use lab_common::order::Order;
 use lab_lessons::{
-    Kind, answers, cluster_quiz, course_entries,
+    Kind, Lesson, answers, cluster_quiz, course_entries,
     interview::{self, InterviewOptions, Round, Turn},
     lessons,
 };
 
-use super::Interview;
+use super::{Interview, teaching_lesson};
 use crate::state::{
     lab::{Ctx, Lab},
     saved::{Clock, InterviewAttempt, Readiness, SOLID, level_gap},
 };
+
+/// The selections that are tried, before an interview does without chains.
+const CHAIN_ATTEMPTS: u64 = 8;
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum InterviewKind {
@@ -56,12 +59,30 @@ impl Lab {
     }
 }
 
+/// Selects an interview that leaves out the topics which went well, while others have not been asked.
 fn interview_turns(ctx: &Ctx, options: &InterviewOptions) -> Vec<Turn> {
     let mut sources = lessons();
     sources.extend(lab_lessons::lesson(cluster_quiz::NAME));
-
     let modules = Readiness::of(&ctx.saved()).next_topics(&options.modules);
-    let turns = interview::select(&sources, answers::all(), &InterviewOptions { modules, ..options.clone() });
+    let waiting = &options.modules - &modules;
+
+    // A chain is selected by the topic of its last question, and may lead there through other topics.
+    let repeats = |turn: &Turn| {
+        let Turn::Computed(round) = turn else { return false };
+        let source = sources.iter().find(|lesson| lesson.name == round.first.lesson);
+        let taught_in = source.and_then(|source| lab_lessons::entry(teaching_lesson(source, &round.first.quiz)));
+        taught_in.is_some_and(|lesson| waiting.contains(lesson.module))
+    };
+    let select = |sources: &[Lesson], seed| {
+        interview::select(
+            sources,
+            answers::all(),
+            &InterviewOptions { modules: modules.clone(), seed, ..options.clone() },
+        )
+    };
+    let mut attempts = (0..CHAIN_ATTEMPTS).map(|attempt| select(&sources, options.seed + attempt));
+    let turns = attempts.find(|turns| !turns.iter().any(repeats)).unwrap_or_else(|| select(&lessons(), options.seed));
+
     // The remaining topics may have no questions at this level.
     if turns.is_empty() { interview::select(&sources, answers::all(), options) } else { turns }
 }
