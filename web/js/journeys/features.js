@@ -113,8 +113,8 @@ export async function interviewReport(page, host) {
   await page.press('End interview');
   await page.press('Try it again', 'a');
   await page.press('Back to your review');
-  await page.press('Practise these two topics');
-  await page.shows('.iv-place', /^Question 1 of 10/);
+  await page.press('Practise this topic');
+  await page.shows('.iv-place', /^Question 1 of 5/);
 }
 
 /** @type {Journey} */
