@@ -83,6 +83,8 @@ async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
     let mut other = missed("cluster", "quorum-restore", "majority");
     other["right"] = true.into();
     stored["answers"].as_array_mut().expect("answers").push(other);
+    // This mistake is not reviewed, so its topic stays weak.
+    stored["answers"].as_array_mut().expect("answers").push(missed("kill-the-controller", "other", "elections"));
     open_with(page, &server, &stored).await;
 
     page.find("region", "Your two weakest topics").await;

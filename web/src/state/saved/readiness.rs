@@ -151,20 +151,14 @@ impl Readiness {
         }
     }
 
-    /// Returns those of the `chosen` topics that the next interview asks about. A topic that went well waits until all
-    /// have been asked.
-    pub(crate) fn next_topics(&self, chosen: &BTreeSet<String>) -> BTreeSet<String> {
-        let chosen_with = |standing| {
-            let names = self.with_standing(standing).into_iter().map(|topic| topic.name.to_owned());
-            names.filter(|name| chosen.contains(name)).collect::<BTreeSet<_>>()
-        };
-
-        let mut next = chosen_with(Standing::NotAsked);
-        if next.is_empty() {
-            return chosen.clone();
+    /// Returns the topics that the next interview leaves out: those that went well, until all `chosen` ones have been asked.
+    pub(crate) fn waiting_topics(&self, chosen: &BTreeSet<String>) -> BTreeSet<String> {
+        if self.with_standing(Standing::NotAsked).iter().all(|topic| !chosen.contains(topic.name)) {
+            return BTreeSet::new();
         }
-        next.append(&mut chosen_with(Standing::Weak));
-        next
+
+        let went_well = [Standing::RightSoFar, Standing::Solid].into_iter().flat_map(|it| self.with_standing(it));
+        went_well.map(|topic| topic.name.to_owned()).collect()
     }
 
     /// Returns a sort key that is lowest for what a candidate of `level` should review first: the questions nearest to

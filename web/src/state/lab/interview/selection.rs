@@ -63,8 +63,8 @@ impl Lab {
 fn interview_turns(ctx: &Ctx, options: &InterviewOptions) -> Vec<Turn> {
     let mut sources = lessons();
     sources.extend(lab_lessons::lesson(cluster_quiz::NAME));
-    let modules = Readiness::of(&ctx.saved()).next_topics(&options.modules);
-    let waiting = &options.modules - &modules;
+    let waiting = Readiness::of(&ctx.saved()).waiting_topics(&options.modules);
+    let modules = &options.modules - &waiting;
 
     // A chain is selected by the topic of its last question, and may lead there through other topics.
     let repeats = |turn: &Turn| {
