@@ -1,4 +1,4 @@
-//! What a state means for the user.
+//! The tone of a state or a sentence, such as good or bad.
 
 /// The meaning of a part's state or of a sentence. A picture gives each tone one colour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -199,7 +199,7 @@ pub struct Hop {
     pub event: u64,
     pub at: Time,
     pub heading: Heading,
-    /// What the left participant did, the message, and what the right participant did.
+    /// The left participant's action, the message, and the right participant's action.
     pub texts: [String; 3],
     pub is_lost: bool,
     pub tone: Tone,

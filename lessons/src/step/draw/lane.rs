@@ -1,4 +1,4 @@
-//! What a consumer did with each record, and how often its group has processed each.
+//! The status of each record in a consumer, and the number of times that its group has processed it.
 
 use lab_common::id::TopicPartition;
 use lab_runtime::{

@@ -9,7 +9,7 @@ use lab_runtime::machine::Time;
 use super::{Lab, State};
 use crate::state::saved::{SavedProgress, Update};
 
-/// What the controller may read.
+/// The inputs of the controller: clocks, random seeds, settings and stored state.
 pub(crate) trait Environment {
     /// Returns the time of day, in milliseconds since the Unix epoch.
     fn unix_ms(&self) -> f64;
@@ -35,7 +35,7 @@ pub(crate) trait Environment {
     fn killed_node(&self) -> Option<NodeId>;
 }
 
-/// What the controller asks for. The driver performs the effects of a command in order, once that command has ended.
+/// An output of the controller. The driver performs the effects of a command in order, once that command has ended.
 pub(crate) enum Effect {
     Save(Update),
     /// An empty text removes the entry.

@@ -46,7 +46,7 @@ pub(crate) struct Readiness {
     pub topics: Vec<Topic>,
 }
 
-/// What a candidate should do after an interview.
+/// The recommended next step after an interview.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Advice {
     /// Practise these weak topics.
