@@ -146,7 +146,7 @@ pub(super) fn drain(args: &DrainArgs) -> Outcome {
             return Ok(());
         }
         if began.elapsed() > Duration::from_millis(args.timeout) {
-            return Err(Failure::new(format!("broker {id} still has replicas ({left}), and their moves continue"))
+            return Err(Failure::new(format!("broker {id} still has replicas ({left}), which are still being moved"))
                 .next("Run the command again to keep waiting."));
         }
         // A topic may have been created before the cordon took effect.

@@ -180,7 +180,7 @@ impl Layout {
         let config = config::parse_config(&dir.join(CONFIG_FILE), &text, Some(&dir))?;
         node::check_ports(&config).map_err(|failure| {
             Failure::new(format!("cannot add broker {id}: {}", failure.cause()))
-                .next("Nothing was changed. A broker's port follows from its ID, so free that port.")
+                .next("Nothing was changed. A broker's ID determines its port, so free that port.")
         })?;
         let address = shift_port(&model.address, id.0 - model.id.0).map_err(Failure::new)?;
         Ok((NodeEntry { id, kind: NodeKind::Broker, address, dir, pid: None }, text))

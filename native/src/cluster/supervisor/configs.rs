@@ -101,7 +101,7 @@ impl Layout {
         }
 
         let source = model.map_or("the default settings".into(), |model| format!("the settings of node {}", model.id));
-        warn!("there is no copy of the missing {}, so node {} gets {source}", path.display(), entry.id);
+        warn!("{} is missing and has no saved copy, so node {} gets {source}", path.display(), entry.id);
         let generated = self.generated_config(entry)?.into_bytes();
         Ok(settings.iter().fold(generated, |text, (key, value)| properties::set(&text, key, value)))
     }

@@ -109,7 +109,7 @@ impl Supervisor {
         let kept = (1..).map(|n| data.with_extension(format!("failed-{n}"))).take_while(|path| path.exists());
         let kept = kept.filter(|path| path.join(META_PROPERTIES).exists()).last().filter(|_| data.is_file());
         let kept =
-            kept.ok_or_else(|| Failure::new(format!("disk {number} of broker {id} was not failed by disk-fail")))?;
+            kept.ok_or_else(|| Failure::new(format!("disk {number} of broker {id} has no disk-fail to undo")))?;
         self.check_down(id, number)?;
         fs::remove_file(&data)
             .and_then(|()| fs::rename(&kept, &data))
@@ -163,7 +163,7 @@ impl Supervisor {
             return Ok(());
         }
         Err(Failure::new(format!("broker {id} is still running")).next(match number {
-            1 => "Nothing was changed. It halts by itself, unless it is paused.".into(),
+            1 => "Nothing was changed. Wait until the broker halts, or resume it if it is paused.".into(),
             _ => format!("Nothing was changed. Stop it with `kafka-lab stop {id}`."),
         }))
     }

@@ -178,11 +178,11 @@ pub(super) fn is_unformatted(dir: &Path) -> bool {
 fn format_warning(dir: &Path, id: NodeId) -> String {
     let mut entries = fs::read_dir(dir).into_iter().flatten().flatten();
     let outcome = if entries.any(|entry| entry.path().is_dir() && entry.file_name() != "lost+found") {
-        "a new one. The other files there are kept"
+        "a new meta.properties. The other files in the directory are kept"
     } else {
         // A disk that a user has added or emptied looks the same as one that is only moved or unmounted.
-        "it empty. If its data was only moved or is not mounted, stop the cluster before clients write, and put the \
-         data back"
+        "an empty directory. If the data was only moved or its disk is not mounted, stop the cluster before clients \
+         write, and put the data back"
     };
     format!("{} has no {META_PROPERTIES}, so node {id} starts with {outcome}", dir.display())
 }

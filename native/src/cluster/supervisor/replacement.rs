@@ -76,13 +76,14 @@ impl Supervisor {
             return Ok(());
         };
         Err(Failure::new(format!(
-            "the emptied broker {id} could be elected leader of {}, which would truncate the other replicas",
+            "broker {id} could be elected leader of {} with an empty disk, which would truncate the other replicas",
             names(&at_risk)
         ))
         .next(format!(
             "Nothing was changed. Broker {other} has a replica of {first}: start or reconnect it, and try again once it \
-             leads.\n  If it is not elected, run `kafka-leader-election --election-type unclean --topic {} \
-             --partition {}`, which loses the records that the new leader lacks.\n  Or restore the failed disk, or {force}.",
+             is the leader.\n  If it is not elected, run `kafka-leader-election --election-type unclean --topic {} \
+             --partition {}`, which loses any records that the new leader does not have.\n  \
+             Or restore the failed disk, or {force}.",
             first.topic, first.partition
         )))
     }

@@ -151,7 +151,8 @@ pub(crate) fn wait_until_alive(id: NodeId, limit: Duration, status: impl Fn() ->
         if began.elapsed() >= limit {
             let notes: String = status.stale.iter().flat_map(|note| ["; ", note]).collect();
             return Err(Failure::new(format!("node {id} is still {} after {limit:?}{notes}", node.state)).next(
-                "It keeps running. A broker needs an active controller, and its old broker session must expire.",
+                "The node keeps running. To register, a broker needs an active controller, and its old broker \
+                 session must have expired.",
             ));
         }
         std::thread::park_timeout(POLL_INTERVAL);

@@ -82,7 +82,7 @@ fn describe(dir: &Path, controller: &Controller<'_>, old_id: Option<Uuid>, has_m
     };
     let remedy = if has_majority {
         vec![
-            "To replace that voter, run this while a broker and the controllers are up:".into(),
+            "To make it a voter again, run these commands while a broker and the controllers are up:".into(),
             format!("{tool} remove-controller --controller-id {id} --controller-directory-id {old_id}"),
             add,
         ]

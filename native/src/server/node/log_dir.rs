@@ -32,7 +32,7 @@ pub(super) async fn failure(dir: PathBuf, supervised: Option<NodeId>) -> Failure
                     format!("Run `kafka-lab disk-repair {id}` or `kafka-lab disk-replace {id}`")
                 }
                 Some(id) if error == Errno::NOENT => {
-                    format!("`kafka-lab start {id}` formats it again, unless you put it back first")
+                    format!("Put the directory back, or `kafka-lab start {id}` will create an empty one")
                 }
                 Some(id) => format!("Repair the disk, and run `kafka-lab start {id}`"),
                 None => "Repair the disk, or replace it and format the new one. Then start the node again".into(),

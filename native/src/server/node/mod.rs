@@ -453,8 +453,11 @@ async fn stop_all(machines: &mut [Running]) {
         let _ = machine.asks.send(MachineRequest::Stop);
         let limit = if machine.name == "broker" { BROKER_STOP_TIMEOUT } else { CONTROLLER_STOP_TIMEOUT };
         if timeout(limit, &mut machine.done).await.is_err() {
-            let line =
-                format!("the {} could not hand over within {} ms and stops anyway", machine.name, limit.as_millis());
+            let line = format!(
+                "the {} could not hand over leadership in {} ms and stops anyway",
+                machine.name,
+                limit.as_millis()
+            );
             // The active controller finds no successor whenever the whole quorum stops.
             if machine.name == "broker" { warn!("{line}") } else { info!("{line}") }
         }

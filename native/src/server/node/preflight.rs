@@ -60,7 +60,8 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     if config.controller && is_static && config.node.voters.is_empty() {
         tracing::warn!(
             "the metadata log is that of a static quorum (kraft.version=0), so this controller cannot vote without \
-             controller.quorum.voters. Keep that key until `kafka-features upgrade --feature kraft.version=1` has run"
+             controller.quorum.voters. Keep that setting until you have run \
+             `kafka-features upgrade --feature kraft.version=1`"
         );
     }
     Ok(())

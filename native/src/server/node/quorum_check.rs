@@ -102,15 +102,15 @@ fn remedy(
 
     let mut lines = Vec::new();
     if let Some((_, source)) = source {
-        lines.push(format!("Or use the intact copy of node {}:", source.node.node.node_id));
+        lines.push(format!("Or copy the intact metadata log of node {}:", source.node.node.node_id));
         for voter in lacking {
             lines.push(set_aside_command(voter)?.unwrap_or(format!("mkdir -p {}", quoted_path(&voter.node.data_dir))));
             lines.push(format!("cp -R {} {}", quoted_path(&source.path()), quoted_path(&voter.path())));
         }
     } else if is_gone {
-        lines.push("Or use empty directories. `kafka-lab log export` reads the records of the old ones.".into());
+        lines.push("Or start with empty data directories. `kafka-lab log export` reads the old records.".into());
     } else {
-        lines.push("Or accept the loss. The replicas of the lost topics are then set aside:".into());
+        lines.push("Or accept the loss. The logs of the lost topics then move to -stray directories:".into());
         for replica in all {
             lines.extend(match replica.dir {
                 broker::METADATA_DIR => set_aside_command(replica)?,

@@ -191,7 +191,7 @@ fn most_controllers_are_never_formatted() {
     for id in 101..=103 {
         home.remove(&format!("node-{id}/data"));
     }
-    shell(&home.rejects("Or use the intact copy of node 1:"));
+    shell(&home.rejects("Or copy the intact metadata log of node 1:"));
     let _cluster = home.up();
     home.await_records("t", "one\n");
 }
@@ -211,7 +211,7 @@ fn damaged_metadata_is_copied_from_the_broker_or_its_replicas_are_set_aside() {
     let home = Home::with_record(COMBINED, 1);
     let voter = format!("node-1/data/{METADATA_LOG}");
     home.flip(&voter, "internal.segment");
-    shell(&home.rejects("Or use the intact copy of node 1:"));
+    shell(&home.rejects("Or copy the intact metadata log of node 1:"));
     let cluster = home.up();
     home.await_records("t", "one\n");
     drop(cluster);

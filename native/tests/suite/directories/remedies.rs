@@ -84,7 +84,7 @@ fn the_damaged_files_of_the_only_controller_are_moved_away() {
     write(&home.path("node-101/data/__cluster_metadata-0/quorum-state"), "{");
     rejected(home.up_command(), "quorum-state is damaged");
     home.remove("node-101/data/__cluster_metadata-0");
-    shell(&home.rejects("Or use the intact copy of node 1:"));
+    shell(&home.rejects("Or copy the intact metadata log of node 1:"));
 
     let _cluster = home.up();
     home.await_records("t", "one\n");
@@ -95,7 +95,7 @@ fn records_without_any_metadata_are_exported() {
     let home = Home::with_record(COMBINED, 1);
     home.remove("node-1/data/__cluster_metadata-0");
     home.remove("node-1/data/__cluster_metadata-observer-0");
-    home.rejects("Or use empty directories.");
+    home.rejects("Or start with empty data directories.");
 
     home.rename("node-1/data", "../away");
     drop(home.up());

@@ -62,7 +62,7 @@ fn a_broker_is_refilled_by_every_kind_of_start() {
         home.await_refill(2);
 
         let output = cluster.wait_for("");
-        assert_eq!(output.matches("starts with it empty").count(), 3, "{output}");
+        assert_eq!(output.matches("starts with an empty directory").count(), 3, "{output}");
         assert_eq!(output.contains("which was missing"), name == "node-2", "{output}");
     }
 }
@@ -129,7 +129,7 @@ fn one_controller_of_three_is_refilled_and_two_are_rejected() {
         home.run(&format!("stop {id}"));
         home.remove(&format!("node-{id}"));
     }
-    let output = rejected(home.command("start 101"), "Or use the intact copy");
+    let output = rejected(home.command("start 101"), "Or copy the intact metadata log");
     assert!(!home.path("node-101").exists() && !output.contains("metadata.log.dir"), "{output}");
 
     shell(&output.lines().filter(|line| line.starts_with("    ")).collect::<Vec<_>>().join("\n"));
@@ -182,14 +182,17 @@ fn a_start_reports_whether_the_data_was_there() {
     let home = Home::with_record(COMBINED, 1);
     home.remove("node-1/data/meta.properties");
     let mut cluster = home.up();
-    assert!(cluster.wait_for("").contains("starts with a new one"));
+    assert!(cluster.wait_for("").contains("starts with a new meta.properties"));
     assert!(cluster.wait_for("").contains("with its existing data"));
     home.await_records("t", "one\n");
     drop(cluster);
 
     home.remove("node-1");
     let output = home.up().wait_for("");
-    assert!(output.contains("starts with it empty") && !output.contains("with its existing data"), "{output}");
+    assert!(
+        output.contains("starts with an empty directory") && !output.contains("with its existing data"),
+        "{output}"
+    );
 }
 
 #[test]

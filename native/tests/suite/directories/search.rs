@@ -180,7 +180,7 @@ fn check_start(home: &Home, committed: &BTreeSet<u32>, replicas: usize, damaged:
         await_served(home, "t-0", warnings, "consume t --exit", &all).and_then(|()| {
             await_served(home, "__consumer_offsets-0", warnings, "groups describe billing --json", r#""committed":5"#)
         })
-    } else if names_file && !output.contains("panicked") && (is_damaged || output.contains("use the intact copy")) {
+    } else if names_file && !output.contains("panicked") && (is_damaged || output.contains("copy the intact")) {
         Ok(())
     } else {
         Err(format!("the cluster did not start: {output}"))

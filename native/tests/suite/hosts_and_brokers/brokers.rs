@@ -192,7 +192,7 @@ fn a_replacement_is_rejected_until_an_intact_replica_would_be_elected() {
     run(&cluster, "disk-fail 1");
     until("broker 1 to be fenced", || (cluster.status()["offline"] == 1).then_some(()));
     // Broker 2 leaves the ELR when it restarts, and broker 1 is the last known leader.
-    let cause = "the emptied broker 1 could be elected leader of orders-0";
+    let cause = "broker 1 could be elected leader of orders-0";
     rejected(&cluster, "disk-replace 1", cause);
     run(&cluster, "start 2 --wait");
     rejected(&cluster, "disk-replace 1", cause);
