@@ -35,7 +35,8 @@ pub(super) fn compile(sh: &Shell, kind: Kind, target: &Path, directory: &Path) -
     ensure!(unhashed.is_empty(), "add these sources of the module to xtask/page/src/sources.rs: {unhashed:?}");
 
     print_status("generating its JavaScript bindings");
-    cmd!(sh, "cargo run --package xtask-bindings -- {compiled} {directory}").quiet().run()?;
+    let order = (kind == Kind::Small).then_some("--order");
+    cmd!(sh, "cargo run --package xtask-bindings -- {compiled} {directory} {order...}").quiet().run()?;
 
     let level = if kind == Kind::Small { Compression::best() } else { Compression::default() };
     let wasm = sh.read_binary_file(directory.join("lab-web_bg.wasm"))?;
