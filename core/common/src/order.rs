@@ -1,5 +1,5 @@
-//! Sorting for the page's short lists. The standard sorts are compiled again for each call, at about 5 kB each, while
-//! these share one.
+//! Sorting for short lists and rare requests. The standard sorts are compiled again for each call, which adds about 3 kB
+//! to the page's module, while these share one. They allocate, so frequent code keeps the standard ones.
 
 use std::cmp::Ordering;
 

@@ -15,7 +15,7 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, order::Order};
 use serde::{Deserialize, Serialize};
 
 use self::racks::Racks;
@@ -148,7 +148,7 @@ impl Assignor {
 /// by instance ID. The other members follow, ordered by member ID.
 fn in_order(members: &[Member]) -> Vec<&Member> {
     let mut sorted: Vec<&Member> = members.iter().collect();
-    sorted.sort_by_key(|m| (m.instance_id.is_none(), m.instance_id.clone().unwrap_or_default(), m.id.clone()));
+    sorted.order_by_key(|m| (m.instance_id.is_none(), m.instance_id.clone().unwrap_or_default(), m.id.clone()));
     sorted
 }
 

@@ -1,5 +1,6 @@
 //! DescribeGroups, ListGroups and DeleteGroups (`KafkaApis.handleDescribeGroupsRequest` and its siblings).
 
+use lab_common::order::Order;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -28,7 +29,7 @@ impl Api for DescribeGroupsRequest {
         };
         let mut groups: Vec<DescribedGroup> = self.groups.iter().map(describe).collect();
         // Kafka lists the unauthorized groups first.
-        groups.sort_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
+        groups.order_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
         let response = DescribeGroupsResponse { groups, ..Default::default() };
         broker.conns.respond::<Self>(ctx, &reply, &response);
     }

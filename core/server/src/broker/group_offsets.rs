@@ -1,7 +1,7 @@
 //! OffsetCommit, OffsetFetch and OffsetDelete. The broker resolves topics by name or ID, and the group coordinator does
 //! the rest (`KafkaApis.handleOffsetCommitRequest`, `handleOffsetFetchRequest`, `handleOffsetDeleteRequest`).
 
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, order::Order};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -177,7 +177,7 @@ impl Broker {
                 }
             }
             // Kafka lists unknown topics last.
-            groups.iter_mut().for_each(|g| g.topics.sort_by_key(|topic| self.image.topic_id(&topic.name).is_none()));
+            groups.iter_mut().for_each(|g| g.topics.order_by_key(|topic| self.image.topic_id(&topic.name).is_none()));
         }
         let response = if reply.version >= BATCHED_SINCE {
             OffsetFetchResponse { groups, ..Default::default() }

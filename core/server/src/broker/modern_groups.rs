@@ -1,6 +1,7 @@
 //! ConsumerGroupHeartbeat, ConsumerGroupDescribe, ShareGroupHeartbeat and ShareGroupDescribe (KIP-848, KIP-932;
 //! `KafkaApis.handleConsumerGroupHeartbeat` and its siblings). The protocol logic is in `group::modern`.
 
+use lab_common::order::Order;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -74,7 +75,7 @@ impl Api for ConsumerGroupDescribeRequest {
         };
         let mut groups: Vec<_> =
             self.group_ids.iter().map(|id| describe(id).unwrap_or_else(|error| failed(id, error))).collect();
-        groups.sort_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
+        groups.order_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
         broker.conns.respond::<Self>(ctx, &reply, &ConsumerGroupDescribeResponse { groups, ..Default::default() });
     }
 }
@@ -99,7 +100,7 @@ impl Api for ShareGroupDescribeRequest {
         };
         let mut groups: Vec<_> =
             self.group_ids.iter().map(|id| describe(id).unwrap_or_else(|error| failed(id, error))).collect();
-        groups.sort_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
+        groups.order_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
         broker.conns.respond::<Self>(ctx, &reply, &ShareGroupDescribeResponse { groups, ..Default::default() });
     }
 }

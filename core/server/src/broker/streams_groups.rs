@@ -1,7 +1,7 @@
 //! The APIs of streams groups, and the creation of their internal topics (KIP-1071;
 //! `KafkaApis.handleStreamsGroupHeartbeat` and its siblings). The protocol logic is in `group::modern::streams`.
 
-use lab_common::sorted::SortedSet;
+use lab_common::{order::Order, sorted::SortedSet};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -73,7 +73,7 @@ impl Api for StreamsGroupDescribeRequest {
         };
         let mut groups: Vec<_> =
             self.group_ids.iter().map(|id| describe(id).unwrap_or_else(|error| failed(id, error))).collect();
-        groups.sort_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
+        groups.order_by_key(|group| group.error_code != ErrorCode::GroupAuthorizationFailed.code());
         broker.conns.respond::<Self>(ctx, &reply, &StreamsGroupDescribeResponse { groups, ..Default::default() });
     }
 }

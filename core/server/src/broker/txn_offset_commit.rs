@@ -1,6 +1,6 @@
 //! TxnOffsetCommit: commits a group's offsets as part of a transaction (`KafkaApis.handleTxnOffsetCommitRequest`).
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, order::Order};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -95,7 +95,7 @@ fn normalize_topics<'a>(request: &mut TxnOffsetCommitRequest, find: impl Fn(&str
     }
     for topic in &mut topics {
         let known = find(&topic.name);
-        topic.partitions.sort_by_key(|p| known.is_some_and(|known| known.partitions.contains_key(&p.partition_index)));
+        topic.partitions.order_by_key(|p| known.is_some_and(|known| known.partitions.contains_key(&p.partition_index)));
     }
     request.topics = topics;
 }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use lab_common::{
     hash::hash_map_slot,
     id::NodeId,
+    order::Order,
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::{
@@ -128,7 +129,7 @@ fn change_loggers(change: &ResourceChange, validate_only: bool, state: &mut Stat
 /// SUBTRACT on a non-list key comes first, which fails only this resource.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
-    keys.sort_by_key(|key| hash_map_slot(&key.name));
+    keys.order_by_key(|key| hash_map_slot(&key.name));
     let unknown = |key: &KeyChange| !(SET..=SUBTRACT).contains(&key.operation);
     let kind = ResourceType::from_code(change.kind);
     let rejects = |key: &KeyChange| {

@@ -4,6 +4,7 @@
 use lab_common::{
     bug,
     id::{NodeId, Uuid},
+    order::Order,
 };
 use lab_protocol::wire::metadata_records::PartitionChangeRecord;
 use lab_runtime::trace::{Elected, ElectionBasis, ElectionTrigger};
@@ -494,7 +495,7 @@ fn for_partitions(
         (topic, id, &topic.partitions[&id])
     });
     let mut found: Vec<_> = found.filter(|(_, _, partition)| concerned(partition)).collect();
-    found.sort_by(|(a, i, _), (b, j, _)| (&a.name, i).cmp(&(&b.name, j)));
+    found.order_by(|(a, i, _), (b, j, _)| (&a.name, i).cmp(&(&b.name, j)));
     for (topic, id, partition) in found {
         act(topic, id, partition);
     }

@@ -2,6 +2,7 @@
 //! its metadata image and its own configuration (KIP-226, KIP-1142; Kafka: `ConfigHelper`,
 //! `KafkaApis.handleListConfigResources`).
 
+use lab_common::order::Order;
 use lab_protocol::{
     authorize::Resource,
     config::{
@@ -80,7 +81,7 @@ pub(crate) fn describe_for(
     let mut resources: Vec<&DescribeConfigsResource> = request.resources.iter().collect();
     if all_known {
         // Kafka lists unauthorized resources last (`ConfigHelper.handleDescribeConfigsRequest`).
-        resources.sort_by_key(|resource| check(access, resource).is_err());
+        resources.order_by_key(|resource| check(access, resource).is_err());
     }
     DescribeConfigsResponse { results: resources.into_iter().map(result).collect(), ..Default::default() }
 }

@@ -8,6 +8,7 @@ use std::{
 
 use lab_common::{
     id::{NodeId, Uuid},
+    order::Order,
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::{
@@ -393,7 +394,7 @@ impl MetadataImage {
             MetadataRecord::FeatureLevel(f) => f.name != configs::METADATA_VERSION,
             _ => true,
         };
-        records.sort_by_key(metadata_version);
+        records.order_by_key(metadata_version);
         records.extend(self.controllers.values().map(|c| c.to_record().into()));
         records.extend(self.brokers.values().map(|b| b.to_record().into()));
         for topic in self.topics.values() {

@@ -1,6 +1,9 @@
 //! DescribeQuorum: the leader's view of every replica's progress (`LeaderState.describeQuorum`).
 
-use lab_common::id::{Endpoint, NodeId, Uuid};
+use lab_common::{
+    id::{Endpoint, NodeId, Uuid},
+    order::Order,
+};
 use lab_protocol::wire::{
     describe_quorum::{
         DescribeQuorumRequest, DescribeQuorumResponse, Listener, Node, PartitionData, ReplicaState,
@@ -79,7 +82,7 @@ impl Raft {
         } else {
             observers.push(local);
         }
-        current_voters.sort_by_key(|voter| voter.replica_id);
+        current_voters.order_by_key(|voter| voter.replica_id);
         ResponsePartitionData {
             partition_index: 0,
             error_code: ErrorCode::None.code(),

@@ -5,7 +5,7 @@
 //! only between neighbours. A change therefore waits until the previous one is committed, and until the leader has
 //! committed a record of its own epoch, which rules out an earlier leader's uncommitted change.
 
-use lab_common::{bug, id::NodeId};
+use lab_common::{bug, id::NodeId, order::Order};
 use lab_protocol::wire::{
     api_versions::{ApiVersionsRequest, ApiVersionsResponse},
     error::ErrorCode,
@@ -194,7 +194,7 @@ impl Raft {
         };
         let mut voters = self.voters.latest().voters.clone();
         voters.push(voter);
-        voters.sort_by_key(|voter| voter.key);
+        voters.order_by_key(|voter| voter.key);
         let offset = self.log.end_offset();
         self.network.close(ctx, NEW_VOTER);
         self.append_control(ctx, &[voters_record(&voters)]);

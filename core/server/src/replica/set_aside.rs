@@ -3,7 +3,10 @@
 
 use std::ops::Range;
 
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    order::Order,
+};
 use lab_runtime::{
     machine::{Ctx, Time},
     trace::DirectoryChange,
@@ -150,7 +153,7 @@ impl ReplicaManager {
         };
         let mut views: Vec<UnservedView> = counted.map(view).collect();
         views.extend(self.partitions.values().filter(|it| it.leadership().is_some()).filter_map(holes_of));
-        views.sort_by(|a, b| a.partition.cmp(&b.partition));
+        views.order_by(|a, b| a.partition.cmp(&b.partition));
         views
     }
 }

@@ -6,6 +6,7 @@
 
 use std::ops::Range;
 
+use lab_common::order::Order;
 use lab_protocol::wire::batch::Batch;
 
 use super::{files, partition_log::Log, segment::Segment};
@@ -45,7 +46,7 @@ impl Log {
         if !gaps.is_empty() {
             self.holes.retain(|hole| gaps.iter().all(|gap| hole.end <= gap.start || gap.end <= hole.start));
             self.holes.extend(gaps.iter().cloned());
-            self.holes.sort_by_key(|hole| hole.start);
+            self.holes.order_by_key(|hole| hole.start);
             self.save_holes(disk);
         }
         Ok(gaps)

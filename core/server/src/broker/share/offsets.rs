@@ -5,6 +5,7 @@
 
 use lab_common::{
     id::{ConnId, NodeId, TopicPartition},
+    order::Order,
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::{
@@ -144,7 +145,7 @@ impl Broker {
             Topic { topic_name, topic_id, partitions: partitions.into_iter().map(partition).collect() }
         };
         let mut topics: Vec<Topic> = topics.into_iter().map(topic).collect();
-        topics.sort_by_key(|topic| topic.topic_id.is_zero());
+        topics.order_by_key(|topic| topic.topic_id.is_zero());
         Ok(topics)
     }
 

@@ -3,6 +3,7 @@
 
 use lab_common::{
     id::Uuid,
+    order::Order,
     sorted::{SortedMap, SortedSet},
 };
 
@@ -65,7 +66,7 @@ fn subscribers(members: &[Subscriber], topics: &Topics) -> Vec<Vec<usize>> {
 /// co-partitioned (`RangeAssignor`). Static members come first, ordered by instance ID, so that a restart moves nothing.
 fn range(members: &[Subscriber], topics: &Topics, targets: &mut [Partitions]) {
     for ((id, partitions), mut subscribers) in topics.iter().zip(subscribers(members, topics)) {
-        subscribers.sort_by_key(|&at| (members[at].instance_id.is_none(), members[at].instance_id));
+        subscribers.order_by_key(|&at| (members[at].instance_id.is_none(), members[at].instance_id));
         let mut left = keys(*id, partitions);
         for (rank, &at) in subscribers.iter().enumerate() {
             let extra = usize::from(rank < partitions.len() % subscribers.len());
@@ -106,7 +107,7 @@ fn uniform_by_topic(members: &[Subscriber], topics: &Topics, targets: &mut [Part
     }
     // Topics with few subscribers leave the least choice, so they go first.
     let mut topics: Vec<(Uuid, Vec<usize>)> = topics.keys().copied().zip(subscribers(members, topics)).collect();
-    topics.sort_by_key(|(_, subscribers)| subscribers.len());
+    topics.order_by_key(|(_, subscribers)| subscribers.len());
     for (id, subscribers) in &topics {
         let mut loads = loads(subscribers, targets);
         for key in free.range(of_topic(*id)) {

@@ -3,6 +3,7 @@
 //! Released links and files have such numbers and must still open, so they are adjusted and reported, not rejected.
 //! Each number is read back from the scenario, which also reveals the limits that the clients apply themselves.
 
+use lab_common::order::Order;
 use lab_protocol::config::fields::field;
 
 use super::{Scenario, ScenarioError, parts::Part, reach::Reach, text};
@@ -19,7 +20,7 @@ impl Scenario {
         })?;
 
         found.extend(reach.finish(&scenario));
-        found.sort_by_key(|warning| warning.line);
+        found.order_by_key(|warning| warning.line);
         Ok((scenario, found))
     }
 

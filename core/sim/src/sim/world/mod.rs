@@ -40,6 +40,7 @@ pub use guard::Halt;
 use lab_common::{
     hash::{Fold, child_seed},
     id::{EventId, NodeId},
+    order::Order,
     sorted::{SortedMap, SortedSet},
 };
 use lab_runtime::{
@@ -77,7 +78,6 @@ const MIN_KEPT_EVENTS: usize = 20_000;
 
 /// One deterministic simulation of a Kafka cluster, with its nodes, clients, network, disks and clock. A clone
 /// continues independently, and shares older data with the original to save memory.
-#[derive(Clone)]
 pub struct World {
     pub(in crate::sim) scenario: Arc<Scenario>,
     /// The result of [`Scenario::presets`], which every view repeats and which is slow to compute.
@@ -141,6 +141,53 @@ pub struct World {
     /// A scratch buffer that holds a process's outputs, such as sends and disk syncs, while the simulator carries them
     /// out. It is reused to avoid an allocation per step.
     outputs: Vec<Output>,
+}
+
+// A derived `clone` is inline, so every crate that clones a world would compile the `clone` of all its machines again.
+impl Clone for World {
+    #[inline(never)]
+    fn clone(&self) -> Self {
+        Self {
+            scenario: self.scenario.clone(),
+            presets: self.presets.clone(),
+            seed: self.seed,
+            now: self.now,
+            queue: self.queue.clone(),
+            next_entry: self.next_entry,
+            nodes: self.nodes.clone(),
+            net: self.net.clone(),
+            remote: self.remote.clone(),
+            rng: self.rng.clone(),
+            fault_rng: self.fault_rng.clone(),
+            traffic_rng: self.traffic_rng.clone(),
+            traffic_count: self.traffic_count,
+            events: self.events.clone(),
+            frames: self.frames.clone(),
+            tally: self.tally.clone(),
+            tracing: self.tracing,
+            hash: self.hash,
+            recording: self.recording,
+            recordings: self.recordings.clone(),
+            actions: self.actions.clone(),
+            lines: self.lines.clone(),
+            violations: self.violations.clone(),
+            violated_at: self.violated_at.clone(),
+            frames_delivered: self.frames_delivered,
+            external_requests: self.external_requests,
+            outside: self.outside.clone(),
+            wires: self.wires.clone(),
+            topic_names: self.topic_names.clone(),
+            checks: self.checks.clone(),
+            unchecked_batches: self.unchecked_batches,
+            records_lost: self.records_lost,
+            exempted: self.exempted.clone(),
+            reach: self.reach.clone(),
+            checked: self.checked,
+            guard: self.guard.clone(),
+            loads: self.loads.clone(),
+            outputs: self.outputs.clone(),
+        }
+    }
 }
 
 /// A saved copy of a simulation's most recent events and network frames. A timeline keeps one per branch, so that past
@@ -236,7 +283,7 @@ impl World {
     }
 
     fn build(scenario: Scenario, seed: u64, mut roles: Vec<(NodeId, Role)>, recording: bool) -> Self {
-        roles.sort_by_key(|&(id, _)| id);
+        roles.order_by_key(|&(id, _)| id);
         assert!(roles.is_sorted_by(|a, b| a.0 < b.0), "node and client IDs must be unique");
         let rng = |what| fastrand::Rng::with_seed(child_seed(seed, what));
         let mut world = Self {

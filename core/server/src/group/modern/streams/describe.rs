@@ -1,6 +1,6 @@
 //! Describes a streams group: for StreamsGroupDescribe, for interactive queries and for the page.
 
-use lab_common::{id::TopicPartition, sorted::SortedSet};
+use lab_common::{id::TopicPartition, order::Order, sorted::SortedSet};
 use lab_protocol::wire::{
     streams_group_describe::{Assignment, DescribedGroup, Member, Subtopology, Topology},
     streams_group_heartbeat::{self as heartbeat, EndpointToPartitions, KeyValue, TaskIds, TaskOffset, TopicInfo},
@@ -51,7 +51,7 @@ impl ModernGroup {
             let partitions = |topic: &TopicInfo| configured.map_or(topic.partitions, |it| it.partitions(topic));
             let mut topics: Vec<TopicInfo> =
                 topics.iter().map(|topic| TopicInfo { partitions: partitions(topic), ..topic.clone() }).collect();
-            topics.sort_by(|a, b| a.name.cmp(&b.name));
+            topics.order_by(|a, b| a.name.cmp(&b.name));
             topics
         };
         let subtopologies = self.subtopologies().iter().map(|it| Subtopology {

@@ -24,7 +24,10 @@ pub(super) mod record;
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use lab_common::sorted::{SortedMap, SortedSet};
+use lab_common::{
+    order::Order,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::streams_group_heartbeat::{Endpoint, Subtopology, TaskIds, Topology};
 use lab_runtime::view::TaskId;
 
@@ -139,7 +142,7 @@ fn has_too_many_tasks<'a>(counts: impl Iterator<Item = (&'a str, usize)>) -> boo
 
 /// Returns `topology` in the form in which it is stored and compared.
 fn sorted(mut topology: Topology) -> Arc<Topology> {
-    topology.subtopologies.sort_by(|a, b| a.subtopology_id.cmp(&b.subtopology_id));
+    topology.subtopologies.order_by(|a, b| a.subtopology_id.cmp(&b.subtopology_id));
     Arc::new(topology)
 }
 

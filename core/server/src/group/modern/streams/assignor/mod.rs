@@ -17,6 +17,7 @@ use std::cmp::Reverse;
 
 use lab_common::{
     bug,
+    order::Order,
     sorted::{SortedMap, SortedSet},
 };
 use lab_runtime::view::TaskId;
@@ -46,7 +47,7 @@ pub(super) struct Thread<'a> {
 pub(super) fn assign(threads: &[Thread], subtopologies: &[TaskCount], standbys: u32) -> Vec<Units> {
     let tasks = tasks(threads, subtopologies);
     let mut by_partition: Vec<&Task> = tasks.iter().collect();
-    by_partition.sort_by_key(|task| task.id.partition);
+    by_partition.order_by_key(|task| task.id.partition);
     let mut assignment = Assignment::new(threads, &tasks, standbys);
     assignment.assign_active(by_partition.clone());
     assignment.assign_standby(by_partition.into_iter().rev().filter(|task| task.is_stateful).collect(), standbys);
@@ -137,7 +138,7 @@ impl Assignment {
     fn assign_active(&mut self, mut tasks: Vec<&Task>) {
         tasks.retain(|task| !self.offer(task, Role::Active, task.owner));
         tasks.retain(|task| !self.offer(task, Role::Active, self.lightest_holder(task)));
-        tasks.sort_by_key(|task| task.index);
+        tasks.order_by_key(|task| task.index);
         bug!(TaskLeftUnassigned => tasks = tasks.into_iter().take(1).collect());
         let mut processes = self.processes_by_load();
         for task in tasks {
@@ -157,7 +158,7 @@ impl Assignment {
             }
             remaining.push((task, needed));
         }
-        remaining.sort_by_key(|(task, _)| Reverse(task.index));
+        remaining.order_by_key(|(task, _)| Reverse(task.index));
         let mut processes = self.processes_by_load();
         for (task, mut needed) in remaining {
             while needed > 0 && self.add_to_lightest(&mut processes, task, Role::Standby) {
