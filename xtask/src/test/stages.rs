@@ -319,15 +319,19 @@ pub(super) fn plain(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
-/// Runs the scripts of the page's controller on the host, and the page's unit tests as WASM under Node. Rendering is not
-/// covered here, because the `browser` stage tests it.
+/// Runs the page's unit tests and the scripts of its controller as WASM under Node. Rendering is not covered here,
+/// because the `browser` stage tests it. Also tests the last step of the module's build.
 pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
-    // The page's dependencies have other features than the binary's, so this cannot share the optimized build.
-    cargo::low_priority(sh).args(["test", "--package", "lab-web"]).run()?;
-
     let skips = missing(WHOLE_STAGE, &["node"]);
     if skips.is_empty() {
         test_wasm(sh)?.args(["--bin", "lab-web"]).run()?;
+    }
+
+    cargo::low_priority(sh).args(["test", "--package", "xtask-bindings"]).run()?;
+
+    // The same scripts, as a developer runs them. This build shares nothing with the other stages.
+    if is_full(sh) || !skips.is_empty() {
+        cargo::low_priority(sh).args(["test", "--package", "lab-web"]).run()?;
     }
     Ok(skips)
 }

@@ -33,7 +33,7 @@ mod quiz;
 mod requests;
 mod run_until;
 mod sandbox;
-#[cfg(all(test, not(target_family = "wasm")))]
+#[cfg(test)]
 mod scripts;
 mod snapshot;
 mod steps;

@@ -25,6 +25,8 @@
 //! Each command also prints the answers that it stores, and its notifications.
 
 mod driver;
+#[cfg(target_family = "wasm")]
+mod node;
 mod print;
 
 use std::rc::Rc;
@@ -39,13 +41,18 @@ use crate::state::{saved::Readiness, words};
 const FRAME_MS: f64 = 250.0;
 const MAX_FRAMES: usize = 2000;
 const DAY_MS: f64 = 86_400_000.0;
+const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/lab");
 
+#[cfg(not(target_family = "wasm"))]
 #[test]
 fn scripts() {
-    lab_testkit::run_scripts(concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/lab"), || {
-        let mut tab = Tab::default();
-        move |command: &str| tab.run(command)
-    });
+    lab_testkit::run_scripts(DIRECTORY, new_tab);
+}
+
+/// Returns a function that runs a script's commands in a new tab.
+fn new_tab() -> impl FnMut(&str) -> String {
+    let mut tab = Tab::default();
+    move |command| tab.run(command)
 }
 
 /// A browser tab, whose storage outlasts its pages.
