@@ -94,6 +94,15 @@ fn a_setting_that_falls_short_is_reported_and_its_link_still_opens() {
 }
 
 #[test]
+fn a_default_that_exceeds_the_total_of_partitions_is_lowered() {
+    let topics: String = (0..25).map(|index| format!(", topic t{index}")).collect();
+    let text = format!("partitions=100{topics}");
+    assert_eq!(warnings(&text), ["partitions=100 is too large, and counts as 80; write at most 80"]);
+    assert!(Scenario::parse(&text).unwrap().topics.iter().all(|topic| topic.partitions == 80));
+    assert!(Scenario::parse(&format!("partitions=1{topics}, partitions=100")).unwrap_err().contains("in total"));
+}
+
+#[test]
 fn a_deliberate_order_is_not_reported() {
     for text in [
         "topic a, min=2, topic b min.insync.replicas=1",

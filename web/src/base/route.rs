@@ -245,7 +245,12 @@ pub(crate) fn encode(text: &str) -> String {
     js_sys::encode_uri_component(text).into()
 }
 
+/// Decodes percent escapes. Text with an invalid one was written by hand, and stays as it is.
 fn decode(text: &str) -> String {
+    let is_escape = |rest: &str| rest.get(..2).is_some_and(|it| it.bytes().all(|digit| digit.is_ascii_hexdigit()));
+    if !text.split('%').skip(1).all(is_escape) {
+        return text.into();
+    }
     percent_encoding::percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), String::from)
 }
 
@@ -315,6 +320,7 @@ mod tests {
         assert_eq!(Browse::of(&record_address(name, 2, i64::MAX)), Some(Browse::Topics(place)));
         assert_eq!(Browse::of(&group_address(name)), Some(Browse::Groups(Some(name.into()))));
         assert_eq!(Browse::of("#group=100%"), Some(Browse::Groups(Some("100%".into()))));
+        assert_eq!(Browse::of("#group=100%%20x"), Some(Browse::Groups(Some("100%%20x".into()))));
         assert_eq!(Browse::of("#topical"), None);
     }
 

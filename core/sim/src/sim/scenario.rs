@@ -218,6 +218,11 @@ impl Scenario {
     /// Builds a scenario from the statements in `text`, without checking the applications' topologies. Calls `applied`
     /// with each statement and the scenario as it is after that statement.
     fn read_statements(text: &str, applied: &mut dyn FnMut(&Self, &Statement)) -> Result<Self, ScenarioError> {
+        Self::read_with_cap(text, Self::cap_on_default_partitions(text), applied)
+    }
+
+    /// Like [`Self::read_statements`], but gives a topic at most `cap` partitions by default.
+    fn read_with_cap(text: &str, cap: i32, applied: &mut dyn FnMut(&Self, &Statement)) -> Result<Self, ScenarioError> {
         if text.len() > MAX_SCENARIO_BYTES {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
             return Err(ScenarioError { line: 1, why });
@@ -245,6 +250,7 @@ impl Scenario {
                 continue;
             }
             scenario.apply_statement(&statement.text).map_err(|why| statement.error(why))?;
+            scenario.node_config.num_partitions = scenario.node_config.num_partitions.min(cap);
             applied(&scenario, statement);
             scenario.name.push_str(if scenario.name.is_empty() { "" } else { "," });
             scenario.name.push_str(&statement.text);

@@ -7,7 +7,8 @@ use lab_protocol::config::{
     table::{self, ConfigKey, Scope},
 };
 
-use super::{Choice, Scenario};
+use super::{Choice, Scenario, text::statements};
+use crate::sim::limits::{MAX_SCENARIO_BYTES, MAX_TOPIC_PARTITIONS};
 
 /// Returns the broker config that holds the default of `key`, which is a topic config, `partitions` or `rf`.
 pub(super) fn broker_key(key: &str) -> Option<&'static str> {
@@ -38,6 +39,17 @@ impl Scenario {
             None => drop(self.node_config.properties.insert(name.into(), value)),
         }
         Ok(())
+    }
+
+    /// Returns the largest default number of partitions with which the topics of `text` stay within the total limit.
+    /// A leading `partitions` had no effect in 0.7.0, so a stored scenario can ask for more, and must still open.
+    pub(super) fn cap_on_default_partitions(text: &str) -> i32 {
+        let fits = |cap: &i32| Self::read_with_cap(text, *cap, &mut |_, _| {}).is_ok();
+        let has_default = || statements(text).iter().any(|it| it.text.starts_with("partitions="));
+        if text.len() > MAX_SCENARIO_BYTES || !has_default() || fits(&i32::MAX) || !fits(&1) {
+            return i32::MAX;
+        }
+        Vec::from_iter(1..=MAX_TOPIC_PARTITIONS as i32).partition_point(fits) as i32
     }
 
     /// Returns the value that the broker config `name` has on a broker without its own.
