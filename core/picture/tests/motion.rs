@@ -275,6 +275,22 @@ fn a_real_clusters_crown_moves_when_its_view_has_the_new_leader() {
 }
 
 #[test]
+fn a_real_clusters_vote_belongs_to_its_epoch() {
+    let mut player = Player::open("shop");
+    let old = player.world.view().active_controller().unwrap().id;
+    let seen = player.watch_late(20, |player, ms| {
+        if ms == 2000 {
+            player.act(&format!("kill {old}"))
+        }
+    });
+
+    let controllers = seen.iter().flat_map(|(_, view)| &view.nodes).filter_map(|node| node.controller.as_ref());
+    let first_epoch = controllers.clone().map(|it| it.epoch).min().unwrap();
+    let votes = Vec::from_iter(controllers.filter(|it| it.epoch > first_epoch).filter_map(|it| it.voted_for));
+    assert!(!votes.is_empty() && !votes.contains(&old), "{:?}", changes(votes));
+}
+
+#[test]
 fn a_real_clusters_traffic_does_not_delay_its_picture() {
     let mut player = Player::open("shop");
     player.watch(5.0, |_, _| ());

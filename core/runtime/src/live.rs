@@ -8,6 +8,8 @@
 mod clients;
 mod sections;
 
+#[doc(hidden)]
+pub use clients::PAGE_CLIENT_ID;
 pub use clients::add_clients;
 use lab_common::id::EventId;
 pub use sections::{Assembly, Changes, Section, Update};

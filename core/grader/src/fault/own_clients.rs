@@ -1,10 +1,10 @@
 //! Recognizes the lab's own clients by their `client.id`. A rule applies to one of them only if it names it, because
 //! they would otherwise use up a fault that was meant for the application under test.
 
+pub use lab_runtime::live::PAGE_CLIENT_ID;
+
 use super::FaultRule;
 
-/// The `client.id` of the page's server: the cluster browser, the page's actions, and the polls of `attach`.
-pub const PAGE_CLIENT_ID: &str = "kafka-lab-page";
 /// The `client.id` of the Schema Registry.
 pub const REGISTRY_CLIENT_ID: &str = "kafka-lab-schema-registry";
 

@@ -6,7 +6,7 @@ use lab_runtime::trace::{Event, FrameDetail, FrameFacts, Payload};
 use super::{Activity, Channel, Content, Mark, Transfer, is_drawn};
 use crate::rows::Tone;
 
-const METADATA_TOPIC: &str = "__cluster_metadata";
+pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Activity {
     /// Returns what a picture may show of `frame`, which `event` reports.

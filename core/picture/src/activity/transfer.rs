@@ -9,6 +9,7 @@ use lab_runtime::{
     trace::{Event, FrameDetail, FrameFacts, RecordPreview},
 };
 
+use super::frames::METADATA_TOPIC;
 use crate::{
     place::Place,
     rows::{Tile, Tone},
@@ -160,6 +161,9 @@ impl Content {
             (_, Some(ApiKey::SyncGroup), true) => "Assignment".into(),
             (_, Some(ApiKey::OffsetCommit), false) => "Commit".into(),
             (_, Some(ApiKey::WriteTxnMarkers), false) => "Marker".into(),
+            _ if frame.records > 0 && frame.payloads.iter().any(|it| it.name.topic == METADATA_TOPIC) => {
+                "Metadata".into()
+            }
             _ if frame.records == 1 => format!("{name}, 1 record"),
             _ if frame.records > 1 => format!("{name}, {} records", frame.records),
             _ => name.into(),

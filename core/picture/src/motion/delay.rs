@@ -11,7 +11,7 @@ use lab_common::{
 };
 use lab_runtime::{
     machine::Time,
-    trace::{Event, EventKind},
+    trace::{Event, EventKind, QuorumRole},
     view::{ClusterView, InTransaction, RecordView, ReplicaView},
 };
 
@@ -158,13 +158,24 @@ fn apply_to_controller(view: &mut ClusterView, event: &Event) -> Option<()> {
     let controller = view.nodes.iter_mut().find(|node| node.id == event.node)?.controller.as_mut()?;
     match &event.kind {
         EventKind::RaftRole { role, epoch, leader } if controller.epoch <= *epoch => {
+            // A vote holds for one epoch, and a candidate votes for itself (KIP-595).
+            let earlier = controller.voted_for.filter(|_| controller.epoch == *epoch);
+            controller.voted_for = if *role == QuorumRole::Candidate { Some(event.node) } else { earlier };
             controller.role = *role;
             controller.epoch = *epoch;
             controller.leader = *leader;
         }
+        EventKind::VoteGranted { to, epoch, pre_vote: false } if controller.epoch <= *epoch => {
+            controller.epoch = *epoch;
+            controller.voted_for = Some(*to);
+        }
         EventKind::BrokerFenced { broker, .. } | EventKind::BrokerUnfenced { broker } => {
             let registration = controller.active.as_mut()?.brokers.iter_mut().find(|it| it.id == *broker)?;
             registration.fenced = matches!(event.kind, EventKind::BrokerFenced { .. });
+            // A heartbeat unfences a broker, so its session no longer counts from the one before the fencing.
+            if !registration.fenced {
+                registration.last_heartbeat = registration.last_heartbeat.max(event.at);
+            }
         }
         EventKind::PartitionChanged { partition, leader, leader_epoch, partition_epoch, isr, .. } => {
             let mut partitions = controller.active.as_mut()?.partitions.iter_mut();

@@ -9,6 +9,9 @@ use crate::view::{
     ProducerView,
 };
 
+/// The `client.id` of the page's server: the cluster browser, the page's actions, and the polls of `attach`.
+pub const PAGE_CLIENT_ID: &str = "kafka-lab-page";
+
 /// Adds the external producers and consumers to `view`, inferring them from the connections and groups that the brokers
 /// report. Kafka Lab's own clients are skipped, because they report their state themselves.
 pub fn add_clients(view: &mut ClusterView) {
@@ -23,7 +26,9 @@ pub fn add_clients(view: &mut ClusterView) {
 
         // Two programs on one host can share a client id, so a client can be a producer and a consumer.
         foreign.extend(producer(&client).map(ClientView::Producer));
-        if !client.positions.is_empty() || !members.is_empty() {
+        // The cluster browser fetches the records that it lists, but is none of the user's consumers.
+        let has_fetched = !client.positions.is_empty() && client.client_id != PAGE_CLIENT_ID;
+        if has_fetched || !members.is_empty() {
             foreign.extend(consumers_of(view, client, &members).into_iter().map(ClientView::Consumer));
         }
     }
@@ -218,6 +223,12 @@ mod tests {
         let one = inferred_consumers(vec![group("billing", &[("a", &[(0, -1)])])], vec![clients()]);
         assert_eq!(one, [(Some("a".to_owned()), all.clone())]);
         assert_eq!(inferred_consumers(Vec::new(), vec![clients()]), [(None, all)]);
+    }
+
+    #[test]
+    fn the_cluster_browser_is_no_consumer() {
+        let browser = ConnectionView { client_id: PAGE_CLIENT_ID.into(), ..connection(1, 9, &[(0, 40)]) };
+        assert_eq!(inferred_consumers(Vec::new(), vec![vec![browser]]), []);
     }
 
     #[test]

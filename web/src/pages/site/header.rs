@@ -45,6 +45,8 @@ pub(crate) fn SiteHeader(props: &SiteHeaderProps) -> Html {
         }
     });
     let link = |(section, label, href): (Section, &'static str, &'static str)| {
+        // From the cluster browser, its own tab leads to the map.
+        let href = if section == Section::Live && props.section == section { "#live" } else { href };
         html! { <a key={label} {href} aria-current={(section == props.section).then_some("page")}>{ label }</a> }
     };
     let is_offered =

@@ -52,6 +52,16 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         };
     }
 
+    // The last report says nothing about the cluster now.
+    if snapshot.live.as_ref().is_some_and(|live| !live.connected) && !snapshot.view.nodes.is_empty() {
+        return html! {
+            <div class="ui-health is-outage">
+                <Glyph name="alert" />
+                <p role="status" aria-label="Cluster health"><b>{ "Not connected:" }</b>{ " this is the last state that the cluster reported." }</p>
+            </div>
+        };
+    }
+
     let diagnosis = lab.diagnosis(snapshot, &props.focus);
     let mut health = diagnosis.health.clone();
     if snapshot.view.nodes.is_empty()
