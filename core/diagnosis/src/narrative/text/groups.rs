@@ -67,18 +67,23 @@ pub(super) fn membership(alike: &[&Fact]) -> Option<Step> {
     let after = fact.after();
     let text = match (&fact.event.kind, &fact.detail) {
         (EventKind::MemberJoined { client, .. }, _) => {
-            format!("{client} joined group {group}, which needs a rebalance")
+            format!("{} joined group {group}, which needs a rebalance", member(client))
         }
         (EventKind::StaticMemberReturned { instance_id, .. }, _) => {
             format!("Static member {instance_id} took its place in group {group} again{after}")
         }
         (EventKind::MemberLeft { why, .. }, Detail::Client(client)) => {
-            format!("{client} left group {group}{after}: {why}")
+            format!("{} left group {group}{after}: {why}", member(client))
         }
         (EventKind::MemberLeft { why, .. }, _) => format!("A member left group {group}{after}: {why}"),
         _ => format!("Group {group} began a rebalance{after}"),
     };
     Some(fact.step(format!("group:{group}"), text, Tone::Plain))
+}
+
+/// Names a member at the start of a sentence, where a lone "A" would read as an article.
+fn member(client: &str) -> String {
+    if client.len() == 1 { format!("Consumer {client}") } else { client.into() }
 }
 
 /// Tells the current lag of a consumer whose speed the user changed, for as long as it has that speed.

@@ -39,6 +39,10 @@ impl NarrativeWriter<'_> {
                 let mut rivals = alike.iter().filter(|it| it.event.kind == fact.event.kind).map(|it| it.event.node);
                 format!("{} won a pre-vote, and asked for votes in epoch {epoch}", controllers(&mut rivals))
             }
+            // A leader that crashed starts again in the state Resigned (`QuorumState.initialize`).
+            _ if fact.effect == Effect::Resigned && self.has_crashed(node) => {
+                format!("Controller {node} started again, and no longer leads")
+            }
             _ if fact.effect == Effect::Resigned => {
                 format!("Controller {node} resigned as quorum leader{}", fact.after())
             }
@@ -66,5 +70,10 @@ impl NarrativeWriter<'_> {
 
         let tone = if fact.effect == Effect::QuorumElected { Tone::Good } else { Tone::Plain };
         Some(fact.step(format!("controller:{node}"), text, tone))
+    }
+
+    fn has_crashed(&self, node: NodeId) -> bool {
+        let mut own = self.narrative.actions.iter().filter(|it| it.node == node);
+        own.any(|it| matches!(it.kind, EventKind::Killed | EventKind::PowerLost))
     }
 }

@@ -40,10 +40,13 @@ impl NarrativeWriter<'_> {
         // The controller acts only when the broker session expires (KIP-631). An isolated leader still serves acks=1.
         let is_isolated = self.narrative.actions.iter().any(|it| matches!(it.kind, EventKind::LinkCut { .. }));
         let writes = if leads && !is_isolated { "Writes" } else { "Writes with acks=all" };
-        let mut steps = vec![step(
-            self.narrative.began,
-            format!("{writes} wait until the controller notices that {subject} silent."),
-        )];
+        let is_pause = self.narrative.actions.iter().all(|it| matches!(it.kind, EventKind::Paused));
+        let text = if is_pause {
+            format!("{writes} wait until the pause ends or the broker session expires.")
+        } else {
+            format!("{writes} wait until the controller notices that {subject} silent.")
+        };
+        let mut steps = vec![step(self.narrative.began, text)];
 
         // The high watermark waits for every member of the ISR (`Partition.maybeIncrementLeaderHW`).
         let at = self.narrative.began.plus_ms(READING_MS);

@@ -162,7 +162,7 @@ fn each_end_of_a_cut_link_leaves_another_isr() {
 fn a_cooperative_rebalance_ends_with_its_second_round() {
     let lines = [
         "You added consumer C.",
-        "  C joined group billing, which needs a rebalance.",
+        "  Consumer C joined group billing, which needs a rebalance.",
         "  A and B revoked orders-4 and orders-5 for the rebalance.",
         "  After * s, orders-4 moved from A to C, and orders-5 from B to C.",
     ];
@@ -185,6 +185,13 @@ fn a_split_vote_skips_an_epoch() {
         "  Controller 102 won epoch 3 after * s. No acknowledged record was lost.",
     ];
     assert_lines(&narrate("sandbox", "kill:101 10s"), &lines);
+}
+
+#[test]
+fn a_killed_controller_does_not_resign_when_it_returns() {
+    let told = narrate("sandbox", "kill:101 10s start:101 5s");
+    assert!(!format!("{told:?}").contains("resigned"), "{told:?}");
+    assert!(format!("{told:?}").contains("Controller 101 started again, and no longer leads"), "{told:?}");
 }
 
 #[test]
