@@ -115,7 +115,7 @@ pub(crate) static PLANS: [Plan; 19] = [
         // The second record reaches the leader between two fetches of its followers.
         steps: &[
             (At(10_000), "", ""),
-            (At(10_006), "produce orders value=aimed", "The producer sends a record just after another."),
+            (At(10_006), "produce orders value=aimed", "The producer sends one more record."),
             (AfterAppends(2), "kill LEADER", "The leader, broker LEADER, crashes."),
             (At(50_000), "start LEADER", "Broker LEADER starts again."),
         ],

@@ -60,7 +60,15 @@ pub(crate) fn ending(harm: &Harm, measures: &Measures, settings: &Settings) -> S
         (HarmKind::Lost, Place::Log) if number(settings, Key::Acks) == 0 => {
             format!("{records} {are} missing from the log. With acks=0, the producer counted {them} as sent.")
         }
-        (HarmKind::Lost, Place::Log) => format!("{records} {are} missing from the log, and the producer saw no error."),
+        (HarmKind::Lost, Place::Log) => {
+            let has_followers = number(settings, Key::ReplicationFactor) > 1;
+            let cause = if number(settings, Key::Acks) == 1 && has_followers {
+                " With acks=1, the leader acknowledges a record before its followers have it."
+            } else {
+                ""
+            };
+            format!("{records} {are} missing from the log, and the producer saw no error.{cause}")
+        }
         (HarmKind::Lost, Place::Consumer) => format!("The group has moved past {records} that it never processed."),
         (HarmKind::Duplicated, Place::Log) => {
             format!("The producer has sent {records} again, and the log now has {them} twice.")
@@ -168,6 +176,17 @@ pub fn also_removes(report: &Report, finding: &Finding) -> Option<String> {
     (!titles.is_empty()).then(|| format!("It also removes {}.", titles.join(" and ")))
 }
 
+/// Returns the sentence on the pasted principal settings that no repair changes, if there are any.
+pub fn kept(report: &Report, settings: &Settings) -> Option<String> {
+    // Any setting may be the cause of a finding that has no repair.
+    let repairs = report.findings.iter().map(|finding| finding.repair.as_ref()).collect::<Option<Vec<_>>>()?;
+    let is_changed = |key| repairs.iter().flat_map(|repair| &repair.changes).any(|change| change.key == key);
+
+    let pasted = PRINCIPAL.iter().map(|key| settings.get(*key)).filter(|it| matches!(it.origin, Origin::Line { .. }));
+    let kept = Vec::from_iter(pasted.filter(|it| !is_changed(it.key)).map(|it| setting(it.key, it.value)));
+    (!repairs.is_empty() && !kept.is_empty()).then(|| format!("No repair needs to change these: {}.", kept.join(", ")))
+}
+
 /// Returns where a value comes from. `place` names a file's line.
 pub fn origin(settings: &Settings, origin: Origin, place: &dyn Fn(usize, usize) -> String) -> String {
     match origin {
@@ -214,9 +233,9 @@ pub fn assumed(settings: &Settings) -> Vec<String> {
 /// Returns the sentences on how the runs differ from the user's system.
 pub fn simplifications(settings: &Settings) -> Vec<String> {
     let mut all = vec![
-        "Each run has one partition on Kafka 4, and a record every 400 ms. The consumer needs 100 ms for one."
+        "Each run has one partition on Kafka 4, and a record every 400 ms. The consumer processes each in 100 ms."
             .to_owned(),
-        "Producers and consumers are tried apart, each beside the other's recommended settings.".into(),
+        "Your producer runs with the recommended consumer, and your consumer with the recommended producer.".into(),
     ];
 
     if (0..SHORT_RETENTION_MS).contains(&number(settings, Key::RetentionMs)) {

@@ -42,6 +42,12 @@ fn a_finding_exits_with_1_and_its_scenario_replays_in_the_simulator() {
 }
 
 #[test]
+fn a_report_names_the_pasted_settings_that_no_repair_changes() {
+    let output = stdout(&break_file("acks=1\nauto.offset.reset=earliest\n", &["--faults", "1"]));
+    assert!(output.contains("No repair needs to change these: auto.offset.reset=earliest.\n"), "{output}");
+}
+
+#[test]
 fn nothing_found_exits_with_0_and_does_not_claim_safety() {
     let output = break_file("acks=all", &["--faults", "1"]);
     let text = stdout(&output);

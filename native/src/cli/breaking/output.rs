@@ -55,6 +55,7 @@ pub(super) fn text(input: &Input, report: &Report) -> Vec<String> {
         lines.extend(finding.repair.iter().flat_map(|repair| repair_text(input, report, finding, repair)));
     }
 
+    lines.extend(text::kept(report, &reading.settings).into_iter().flat_map(|kept| [String::new(), kept]));
     lines.extend([String::new(), "What also breaks the recommended settings".into()]);
     lines.extend(
         report.limits.iter().map(|it| format!("  {} ({}).", text::headline(it), count(it.plan().faults, "fault"))),
@@ -68,7 +69,7 @@ pub(super) fn text(input: &Input, report: &Report) -> Vec<String> {
             "{} with up to {}, in {}. Times are simulated. --json has each run's scenario.",
             count(found, "finding"),
             count(report.max_faults, "fault"),
-            count(report.plans, "plan")
+            count(report.plans, "fault plan")
         )),
     }
     lines

@@ -36,7 +36,7 @@ pub(super) fn card(state: &State, read: &Reading, finding: &Finding) -> Html {
             <div>
                 <h2>{ "The smallest change" }</h2>
                 if let Some(it) = &finding.repair { { repair(state, read, finding, it) } }
-                else if state.search == Search::Running { <p class="mid">{ "The lab is trying changes under all plans." }</p> }
+                else if state.search == Search::Running { <p class="mid">{ "The lab is looking for a change that removes this finding and adds no other." }</p> }
                 else { <p class="mid">{ "The search ended before it had found one." }</p> }
             </div>
         </section>

@@ -45,7 +45,10 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
             <div class={classes!("bk-result", open.is_none().then_some("is-empty"))}>
                 <div class="bk-list">
                     <div role="group" aria-label="Findings">{ for report.findings.iter().enumerate().map(item) }</div>
-                    if state.search == Search::Done { { limits(state) } }
+                    if state.search == Search::Done {
+                        { text::kept(report, &read.settings).map(|text| html! { <small>{ text }</small> }) }
+                        { limits(state) }
+                    }
                 </div>
                 if let Some(open) = open { { finding::card(state, read, open) } }
             </div>
@@ -63,7 +66,7 @@ fn status(state: &State, caveat: String) -> Html {
         Search::Done => format!("{found} with up to {}.", count(report.max_faults, "fault")),
         Search::Running if report.plans == 0 => "Starting the simulator.".into(),
         Search::Running if report.plans_run < report.plans => format!("{found} so far."),
-        Search::Running => format!("{found} so far. Trying repairs under all plans."),
+        Search::Running => format!("{found} so far. Looking for the smallest repairs."),
         Search::Failed(why) => format!("The search failed: {}.", why.trim_end_matches('.')),
         Search::Cancelled | Search::NotStarted => format!("Cancelled after {plans}, with {found}. There may be more."),
     };
