@@ -14,7 +14,7 @@ pub const SKIP: &str =
 const PLACE: &str = "document.querySelector('.iv-place')?.innerText ?? ''";
 
 pub fn is_verdict(text: &str) -> bool {
-    ["Correct", "Not quite.", "Not quite: "].iter().any(|word| text.starts_with(word))
+    ["Correct", "Not quite."].iter().any(|word| text.starts_with(word))
 }
 
 pub struct Candidate {
@@ -82,7 +82,7 @@ impl Candidate {
         if self.page.try_find("button", "Show me").await.is_some() {
             self.page.press_button("Show me").await;
             self.page.eval(SKIP).await;
-            self.page.press_button("Back to the question").await;
+            self.page.press_button("Rewind the cluster").await;
         } else {
             let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
             let lesson = lab_lessons::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
@@ -139,7 +139,7 @@ async fn a_chain_ends_in_an_open_question_and_the_result_is_kept() {
         page.find("region", "Questions to revise").await;
         let scores = page.text(".iv-score").await;
         assert!(
-            scores.ends_with(&format!(" of 2\nMarked\n2 of {}\nSelf-assessed", required_points(model) + 1)),
+            scores.ends_with(&format!(" of 2\nCorrect\n2 of {}\nPoints you ticked", required_points(model) + 1)),
             "{scores}"
         );
         let open = page.text("details[open]:has(.iv-missed) .iv-model p").await;
@@ -200,7 +200,10 @@ async fn a_follow_up_runs_on_the_cluster_and_a_missed_point_returns() {
 
     page.find("region", "Key points to review").await;
     let (scores, points) = (page.text(".iv-score").await, required_points(model));
-    assert!(scores.ends_with(&format!(" of 1\nMarked\n{} of {}\nSelf-assessed", points - 1, points + 1)), "{scores}");
+    assert!(
+        scores.ends_with(&format!(" of 1\nCorrect\n{} of {}\nPoints you ticked", points - 1, points + 1)),
+        "{scores}"
+    );
     let missed = page.text(".iv-due li").await;
     assert!(missed.starts_with(&model.points[0].text.replace('`', "")) && missed.lines().count() == 1, "{missed}");
     assert_eq!(page.axe_violations().await, Vec::<String>::new());

@@ -99,7 +99,7 @@ async fn every_way_to_answer_works_by_keyboard() {
     }
 
     // A number.
-    for (more, expected) in [(3, "Not quite: "), (0, "Correct")] {
+    for (more, expected) in [(3, "Not quite. You said: "), (0, "Correct")] {
         let candidate = Candidate::ask(&page, &server, "followers-pull/stands").await;
         let lab_lessons::Reply::Number(right) = candidate.question.right() else { panic!("no number") };
         candidate.write("Your number", &(right + more).to_string()).await;

@@ -48,12 +48,12 @@ async fn answers_of_every_release_count_under_their_topics_and_a_failed_download
     open_with(page, &server, &json!({ "answers": answers })).await;
     page.find("form", "Interview").await;
     let expected = [
-        "Topics and partitions: Weak. Self-assessed: 0/3",
-        "Replication: Weak. Marked: 0/5",
-        "Consumer groups: Right so far. Marked: 1/1",
-        "Offsets and delivery: Weak. Marked: 0/1, Self-assessed: 0/1",
-        "KRaft controllers: Weak. Marked: 0/1",
-        "Security: Weak. Self-assessed: 0/1",
+        "Topics and partitions: Weak. 0 of 3 self-assessed",
+        "Replication: Weak. 0 of 5 correct",
+        "Consumer groups: Right so far. 1 of 1 correct",
+        "Offsets and delivery: Weak. 0 of 1 correct, 0 of 1 self-assessed",
+        "KRaft controllers: Weak. 0 of 1 correct",
+        "Security: Weak. 0 of 1 self-assessed",
     ];
     assert_eq!(page.eval(ANSWERED_TOPICS).await, json!(expected));
     assert!(page.is_fully_visible(".rd-topics").await);

@@ -72,7 +72,7 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
                     <button class="ui-icon" aria-label={label} title={label} onclick={move |_| toggle.toggle()}><Glyph name={glyph} /></button>
                     <span>{ tenths(snapshot.now.as_ms()) }</span>
                     if !active.is_watching() {
-                        <button class="ui-button" onclick={move |_| lab.back_to_my_run()}>{ "Back to the question" }</button>
+                        <button class="ui-button" onclick={move |_| lab.back_to_my_run()}>{ "Rewind the cluster" }</button>
                     }
                 </div>
             }

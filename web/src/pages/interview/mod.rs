@@ -124,6 +124,9 @@ struct FooterProps {
     /// answered.
     #[prop_or_default]
     follow_up: Option<String>,
+    /// A button that replaces those which leave the question.
+    #[prop_or_default]
+    instead: Option<Html>,
     /// The primary button to show while the question is unanswered, such as "Show the model answer".
     #[prop_or_default]
     children: Html,
@@ -131,7 +134,7 @@ struct FooterProps {
 
 /// Renders the buttons below an open question, or one that could not be loaded.
 #[component]
-fn Footer(FooterProps { attempt, follow_up, children }: &FooterProps) -> Html {
+fn Footer(FooterProps { attempt, follow_up, instead, children }: &FooterProps) -> Html {
     let lab = use_lab();
     let is_answered = attempt.outcome().is_some();
     html! {
@@ -139,7 +142,7 @@ fn Footer(FooterProps { attempt, follow_up, children }: &FooterProps) -> Html {
             if let Some(question) = follow_up.as_ref().filter(|_| is_answered && attempt.has_follow_up()) {
                 <div><span class="ui-label">{ "Follow-up" }</span><h2>{ formatted(question) }</h2></div>
             }
-            { ways_on(&lab, attempt) }
+            { instead.clone().unwrap_or_else(|| ways_on(&lab, attempt)) }
             if !is_answered { { children.clone() } }
         </footer>
     }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_lessons::answers::Answer;
-use web_sys::{HtmlElement, HtmlTextAreaElement};
+use web_sys::{Element, HtmlElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
 use super::{Footer, Unavailable};
@@ -16,7 +16,7 @@ use crate::{
         saved::{Outcome, SavedProgress},
         typed,
     },
-    views::widgets::text::filled,
+    views::{quiz, widgets::text::filled},
 };
 
 #[derive(Properties, PartialEq)]
@@ -64,8 +64,25 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
         typed::save(question, "");
         lab.reveal_model_answer(given.trim().to_owned());
     };
+
+    // A learner who has not seen the key points would leave them unticked, so the main button leads to them first.
+    let (card, has_hidden_points) = (use_node_ref(), use_state_eq(|| false));
+    use_effect_with(attempt.outcome().map(|it| it.score() == 0), {
+        let (card, has_hidden_points) = (card.clone(), has_hidden_points.setter());
+        move |is_unticked| has_hidden_points.set(*is_unticked == Some(true) && hidden_points(&card).is_some())
+    });
+    let show_points = {
+        let (card, has_hidden_points) = (card.clone(), has_hidden_points.setter());
+        move |_: MouseEvent| {
+            hidden_points(&card).iter().for_each(quiz::reveal);
+            has_hidden_points.set(false);
+        }
+    };
+    let instead = has_hidden_points.then(|| {
+        html! { <button type="button" class="ui-button is-primary" onclick={show_points}>{ "Assess your answer" }</button> }
+    });
     html! {
-        <article class="ui-card iv-card iv-open" aria-label="Open question">
+        <article class="ui-card iv-card iv-open" aria-label="Open question" ref={card}>
             <span class="ui-label">{ format!("{kind} · {}", model.module) }</span>
             if attempt.second { <p class="iv-note">{ "You were asked: " }{ filled(&model.question) }</p> }
             <h1 ref={heading} tabindex="-1" class={classes!((question.len() > 60).then_some("is-long"))}>{ filled(question) }</h1>
@@ -78,11 +95,18 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
                 </label>
                 <p class="iv-note" id="iv-advice">{ "Say your answer aloud, as you would in an interview, or type it. Then compare it with the model answer." }</p>
             }
-            <Footer attempt={attempt.clone()} follow_up={model.follow_up.question.clone()}>
+            <Footer attempt={attempt.clone()} follow_up={model.follow_up.question.clone()} {instead}>
                 <button type="button" class="ui-button is-primary" onclick={reveal}>{ if interview.offers_cluster_question { "Test it on the cluster" } else { "Show the model answer" } }</button>
             </Footer>
         </article>
     }
+}
+
+/// Returns the scored key points of `card`, if they reach below the top of its footer.
+fn hidden_points(card: &NodeRef) -> Option<Element> {
+    let part = |selector| card.cast::<Element>()?.query_selector(selector).ok()?;
+    let (points, footer) = (part(".iv-points")?, part(".iv-footer")?);
+    (points.get_bounding_client_rect().bottom() > footer.get_bounding_client_rect().top()).then_some(points)
 }
 
 #[derive(Properties, PartialEq)]
@@ -93,9 +117,15 @@ struct ComparisonProps {
 
 #[component]
 fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
-    let (lab, answer) = (use_lab(), use_node_ref());
-    // Focus the model answer, because the button that revealed it is gone.
-    use_effect_with(answer.clone(), |answer| answer.cast::<HtmlElement>().iter().for_each(|it| drop(it.focus())));
+    let (lab, answer, points) = (use_lab(), use_node_ref(), use_node_ref());
+    // Focus the model answer, because the button that revealed it is gone. The key points get the space below it.
+    use_effect_with((answer.clone(), points.clone()), |(answer, points)| {
+        points.cast::<Element>().iter().for_each(quiz::reveal);
+        if let Some(answer) = answer.cast::<HtmlElement>() {
+            quiz::reveal(&answer);
+            drop(answer.focus());
+        }
+    });
     let missed = use_memo(model.id.clone(), |id| SavedProgress::load().missed_points(id).to_vec());
     let point = |(index, (text, is_covered)): (usize, &(String, bool))| {
         let lab = lab.clone();
@@ -113,7 +143,7 @@ fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
                 <h2 class="ui-label"><Glyph name="talk" />{ "Model answer" }</h2>
                 { for outcome.expected.iter().map(|text| html! { <p>{ filled(text) }</p> }) }
             </section>
-            <fieldset class="iv-points">
+            <fieldset class="iv-points" ref={points}>
                 <legend>
                     { if outcome.is_follow_up { "Did your answer match?" } else { "Which key points did you cover?" } }
                     <small>{ format!("Self-assessed: {} of {}", outcome.score(), outcome.possible()) }</small>

@@ -177,7 +177,7 @@ pub(super) fn score(attempt: &InterviewAttempt) -> Html {
         let (scored, of) = attempt.score(is_self_assessed);
         html! { if of > 0 { <p class="iv-score"><b>{ scored }</b>{ format!(" of {of} ") }<small>{ label }</small></p> } }
     };
-    html! { <div class="iv-scores">{ for [(false, "Marked"), (true, "Self-assessed")].map(row) }</div> }
+    html! { <div class="iv-scores">{ for [(false, "Correct"), (true, "Points you ticked")].map(row) }</div> }
 }
 
 fn mark(outcome: &Outcome) -> Html {

@@ -52,10 +52,10 @@ pub(super) fn totals(readiness: &Readiness) -> Html {
 }
 
 pub(super) fn rule() -> Html {
-    let text = "Lessons, Quiz me and interviews all count, at any level. Each question counts once, with your latest answer. \
-        A mistake that you correct within a day still counts. \
-        A self-assessed answer is right if it has every key point that the question asked for, but cannot make a topic solid. A prediction before its \
-        idea is taught does not count. None of this predicts the result of a real interview.";
+    let text = "These counts cover all your lessons, quizzes and interviews. Each question counts once, with your latest answer. \
+        To correct a mistake, answer its question again a day or more later. A lesson's first guesses do not count. \
+        A self-assessed answer is right if it has every key point that the question asked for, but cannot make a topic solid. \
+        None of this predicts the result of a real interview.";
     html! { <p class="iv-note rd-rule">{ text }</p> }
 }
 
@@ -70,9 +70,9 @@ fn standing(topic: &Topic) -> &'static str {
 
 fn counts(topic: &Topic, saved: &SavedProgress) -> Vec<String> {
     let mut counts = Vec::new();
-    for (tally, name) in [(topic.marked, "Marked"), (topic.self_assessed, "Self-assessed")] {
+    for (tally, name) in [(topic.marked, "correct"), (topic.self_assessed, "self-assessed")] {
         if tally.of > 0 {
-            counts.push(format!("{name}: {}/{}", tally.right, tally.of));
+            counts.push(format!("{} of {} {name}", tally.right, tally.of));
         }
     }
 

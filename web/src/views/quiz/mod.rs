@@ -207,7 +207,7 @@ fn use_subject(active: &ActiveQuestion, layout: Layout) {
 }
 
 /// Scrolls as little as brings `element` into view.
-fn reveal(element: &Element) {
+pub(crate) fn reveal(element: &Element) {
     let how = ScrollIntoViewOptions::new();
     how.set_block(ScrollLogicalPosition::Nearest);
     element.scroll_into_view_with_scroll_into_view_options(&how);

@@ -56,7 +56,7 @@ pub(super) fn panel_status(active: &ActiveQuestion, question: &Question) -> Html
             // A phone shows neither the question nor its options beside the verdict, so the verdict names the answer.
             let mistake = options.iter().find(|option| !option.right);
             let given = mistake.map(|option| option.text.clone()).or_else(|| active.draft.text(question));
-            let given = format!("Not quite: {}. ", given.unwrap_or_default().trim_end_matches('.'));
+            let given = format!("Not quite. You said: {}. ", given.unwrap_or_default().trim_end_matches('.'));
             let key = options.iter().find(|option| option.right);
             html! {
                 <>
@@ -108,7 +108,7 @@ pub(super) fn heading(AnswerProps { active, question, .. }: &AnswerProps) -> Htm
         (false, _) if question.kind == Kind::Words => "Compare your points with those below.",
         (_, false) if active.watch.is_none() => "Press Show me to watch this case.",
         (true, false) => "The simulation confirms your answer.",
-        (false, false) => "The simulation had a different outcome.",
+        (false, false) => "The simulation shows the correct answer.",
         (true, true) => "The simulated cluster did the same.",
         (false, true) => "The simulated cluster had a different outcome. Read why below, or watch it.",
     };
