@@ -102,6 +102,16 @@ fn real_code_note() -> Html {
     }
 }
 
+/// Renders the note that the failover's result depends on the settings, which a visitor's service may not share.
+fn settings_note() -> Html {
+    html! {
+        <small>
+            { "This result depends on the settings, such as the producer's acks=all. " }
+            <a href={BREAK}>{ "Test your own settings" }</a>
+        </small>
+    }
+}
+
 /// Returns the address of the lesson or challenge that the learner should take next, a call to action and a description.
 fn next_stop(saved: &SavedProgress) -> (String, &'static str, String) {
     let followed = saved.learning_path();

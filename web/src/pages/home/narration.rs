@@ -13,7 +13,7 @@ use yew::prelude::*;
 
 use super::{
     failover::Failover,
-    next_stop, real_code_note,
+    next_stop, real_code_note, settings_note,
     stage::FailoverPicture,
     steps::{self, catching_up},
 };
@@ -127,7 +127,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
                 { mirror::partitions(&headlines, false) }
             </div>
             { stage.draw(snapshot, revision, &onact) }
-            <div class="hm-steps" aria-live="polite">{ steps::draw(&stage) }</div>
+            <div class="hm-steps" aria-live="polite">{ steps::draw(&stage) }{ (phase == Phase::Ended).then(settings_note) }</div>
             <div class="hm-action">
                 { main_button(&stage, &saved, &onact, &main_ref) }
                 if phase == Phase::Ended { <button class="ui-quiet" onclick={again}><Glyph name="replay" />{ "Break it again" }</button> }
