@@ -11,15 +11,62 @@ use crate::{
 /// The start of the line on which a tool's help lists the options that it rejects as unsupported.
 const UNSUPPORTED: &str = "Only in Apache Kafka's tool: ";
 
+/// The options that many commands share: a title, a command that has them, and their long names.
+const SHARED: [(&str, &str, &[&str]); 6] = [
+    ("connection options", "consume", &["bootstrap", "command-property", "command-config", "dir"]),
+    ("directory option", "status", &["dir"]),
+    ("JSON option", "quorum", &["json"]),
+    ("JSON option of actions", "kill", &["json"]),
+    (
+        "format options",
+        "consume",
+        &["key-format", "value-format", "key-message", "value-message", "proto-path", "schema-registry-url"],
+    ),
+    ("web page options", "serve", &["http", "http-host"]),
+];
+
+type Row = [String; 3];
+
+/// Options that the page describes once. A command that has all of them links there.
+struct Shared {
+    title: &'static str,
+    rows: Vec<Row>,
+}
+
+impl Shared {
+    fn all(root: &Command) -> [Self; SHARED.len()] {
+        SHARED.map(|(title, command, names)| {
+            let command = root.find_subcommand(command).expect("a command");
+            let find = |name: &&str| command.get_arguments().find(|arg| arg.get_long() == Some(name)).expect(name);
+            Self { title, rows: names.iter().map(find).map(argument_row).collect() }
+        })
+    }
+
+    fn section(&self) -> String {
+        format!("### The {}\n\n{}\n", self.title, argument_table(self.rows.clone()))
+    }
+
+    fn link(&self) -> String {
+        format!("the [{}](#the-{})", self.title, self.title.to_lowercase().replace(' ', "-"))
+    }
+}
+
 #[test]
 fn the_page_is_current() {
     let mut root = kafka_lab::cli::command();
     root.build();
-    let commands: String = subcommands(&root).map(|command| section(command, 3)).collect();
+    let shared = Shared::all(&root);
+    let commands: String = subcommands(&root).map(|command| section(command, 3, &shared)).collect();
     let tools: String = catalog().map(|(name, _)| tool_section(name)).collect();
     crate::check_page(
         "cli.md",
-        &[("index", index(&root)), ("commands", commands), ("tool index", tool_index()), ("tools", tools)],
+        &[
+            ("index", index(&root)),
+            ("shared", shared.iter().map(Shared::section).collect()),
+            ("commands", commands),
+            ("tool index", tool_index()),
+            ("tools", tools),
+        ],
     );
 }
 
@@ -45,7 +92,7 @@ fn index(root: &Command) -> String {
 
 /// Returns the Markdown reference section for a CLI `command`, under a heading of this `level`, followed by the
 /// sections of its subcommands.
-fn section(command: &Command, level: usize) -> String {
+fn section(command: &Command, level: usize, shared: &[Shared]) -> String {
     let mut text = format!("{} {}\n\n{}.", "#".repeat(level), full_name(command), about(command));
     for alias in command.get_visible_aliases() {
         text += &format!(" Alias: `{alias}`.");
@@ -57,15 +104,27 @@ fn section(command: &Command, level: usize) -> String {
     let mut args: Vec<&Arg> =
         command.get_arguments().filter(|arg| !arg.is_hide_set() && arg.get_id() != "help").collect();
     args.sort_by_key(|arg| !arg.is_positional());
-    if !args.is_empty() {
-        text += &table(["Argument", "Description", "Default"], args.into_iter().map(argument_row));
-        text += "\n";
+    let mut rows = Vec::from_iter(args.into_iter().map(argument_row));
+    let taken = Vec::from_iter(shared.iter().filter(|it| it.rows.iter().all(|row| rows.contains(row))));
+    rows.retain(|row| !taken.iter().any(|it| it.rows.contains(row)));
+
+    let also = if rows.is_empty() { "" } else { " also" };
+    if !rows.is_empty() {
+        text += &format!("{}\n", argument_table(rows));
     }
-    text.extend(subcommands(command).map(|command| section(command, level + 1)));
+    if let [others @ .., last] = &Vec::from_iter(taken.iter().map(|it| it.link()))[..] {
+        let others = if others.is_empty() { String::new() } else { format!("{} and ", others.join(", ")) };
+        text += &format!("It{also} takes {others}{last}.\n\n");
+    }
+    text.extend(subcommands(command).map(|command| section(command, level + 1, shared)));
     text
 }
 
-fn argument_row(arg: &Arg) -> [String; 3] {
+fn argument_table(rows: Vec<Row>) -> String {
+    table(["Argument", "Description", "Default"], rows)
+}
+
+fn argument_row(arg: &Arg) -> Row {
     let short = arg.get_short().map(|short| format!("-{short}"));
     let aliases = arg.get_visible_aliases().unwrap_or_default().into_iter().map(|alias| format!("--{alias}"));
     let names = code_list(short.into_iter().chain([arg.to_string()]).chain(aliases));
