@@ -253,7 +253,7 @@ fn result(outcome: Outcome, first: i64, end: i64) -> Html {
     let later = end - (acknowledged - lost);
     let waiting = match count(waited as usize, "order") {
         orders if !has_caught_up => format!("{orders} still in the producer"),
-        _ if later > waited => format!("{waited} orders waited in the producer, and {} came later", later - waited),
+        orders if later > waited => format!("{orders} waited in the producer, and {} came later", later - waited),
         orders => format!("{orders} waited in the producer, and then arrived"),
     };
     html! {
