@@ -11,4 +11,4 @@ case $1 in
 esac
 # The option is unstable. If this variable were set for Cargo too, it would compile everything again.
 export RUSTC_BOOTSTRAP=1
-exec "$@" -Zunstable-options --report-time
+exec nice -n "${LAB_TEST_NICENESS-0}" "$@" -Zunstable-options --report-time

@@ -69,12 +69,13 @@ const STAGES: &[Stage] = &[
     // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
     stage("lint", Extended, Background, stages::lint),
     stage("web", Extended, Background, stages::web),
+    // Early, because it has the longest single test.
+    stage("lessons", Quick, Background, stages::lessons),
     stage("clippy", Extended, Background, stages::clippy),
     stage("docs", Full, Background, |sh| complete(Ok(cargo::doc(sh).run()?))),
     stage("compat", Extended, Background, |_| complete(compat::check(&Build::Checked.binary()))),
     stage("macos", Full, Background, stages::macos),
-    // Last in their phase, because they use every core once the foreground stages have ended.
-    stage("lessons", Quick, Background, stages::lessons),
+    // Last in its phase, because it uses every core once the foreground stages have ended.
     stage("fuzz", Quick, Background, stages::fuzz),
     // After the background stages, because a browser that is short of CPU takes a challenge's step for an endless loop.
     stage("journeys", Extended, Late, stages::journeys),

@@ -86,11 +86,15 @@ pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
-/// Solves every lesson in the simulator, and checks its questions.
+/// Runs the integration tests of lessons. Then solves every lesson in the simulator, and checks its questions.
 pub(super) fn lessons(sh: &Shell) -> Result<Vec<Skip>> {
     let binary = Build::Checked.binary();
     let seeds = if is_full(sh) { "2" } else { "1" };
     tune_allocator(sh);
+
+    // Only the tests get the lowest priority. A build with it would keep the foreground stages from Cargo's directory.
+    let tests = integration_tests(sh, "lessons".as_ref())?;
+    timed(cargo::test_checked(sh)).args(test_flags(&tests)).env(timing::NICENESS, "19").run()?;
     cmd!(sh, "nice -n 19 {binary} lesson check --seeds {seeds} --moments 4").run()?;
     Ok(Vec::new())
 }
@@ -105,14 +109,14 @@ fn left_to_full(count: usize, checks: &str) -> Option<Skip> {
     (count > 0).then(|| Skip::left_to_full(&format!("{count} {checks}")))
 }
 
-/// Runs the in-process tests: the unit tests of all packages, and the integration tests of core and lessons.
+/// Runs the in-process tests: the unit tests of all packages, and the integration tests of core.
 pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     // First, because `clippy` will lock their build directory. Waiting for it would put all background work before the
     // real clusters, which leave the cores idle.
     let skips = test_tasks(sh)?;
 
     let mut names = Vec::new();
-    for package in checkout::entries("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
+    for package in checkout::entries("core")?.into_iter().chain(["core".into()]) {
         names.extend(integration_tests(sh, &package)?);
     }
 

@@ -6,6 +6,8 @@ use xshell::Cmd;
 
 /// The environment variable that names a package whose test executables `xtask/timed-tests.sh` does not run.
 pub(super) const LEFT_OUT_PACKAGE: &str = "LAB_LEFT_OUT_PACKAGE";
+/// The environment variable that has the niceness with which that script runs them.
+pub(super) const NICENESS: &str = "LAB_TEST_NICENESS";
 
 #[derive(Debug, PartialEq)]
 pub(super) struct TestTime {
