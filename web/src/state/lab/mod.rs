@@ -34,7 +34,7 @@ mod requests;
 mod run_until;
 mod sandbox;
 #[cfg(test)]
-mod scripts;
+pub(super) mod scripts;
 mod snapshot;
 mod steps;
 mod time;

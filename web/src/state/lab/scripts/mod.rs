@@ -25,8 +25,6 @@
 //! Each command also prints the answers that it stores, and its notifications.
 
 mod driver;
-#[cfg(target_family = "wasm")]
-mod node;
 mod print;
 
 use std::rc::Rc;
@@ -41,7 +39,7 @@ use crate::state::{saved::Readiness, words};
 const FRAME_MS: f64 = 250.0;
 const MAX_FRAMES: usize = 2000;
 const DAY_MS: f64 = 86_400_000.0;
-const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/lab");
+pub(crate) const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/lab");
 
 #[cfg(not(target_family = "wasm"))]
 #[test]
@@ -50,7 +48,7 @@ fn scripts() {
 }
 
 /// Returns a function that runs a script's commands in a new tab.
-fn new_tab() -> impl FnMut(&str) -> String {
+pub(crate) fn new_tab() -> impl FnMut(&str) -> String {
     let mut tab = Tab::default();
     move |command| tab.run(command)
 }

@@ -1,11 +1,11 @@
-//! Runs the scripts as WASM under Node, where they share the page's optimized build of the engine. On the host, they
-//! need a second build.
+//! Runs the controller's scripts as WASM under Node, where they share the page's optimized build of the engine. On the
+//! host, they need a second build.
 
 use lab_testkit::{files::difference, run_script};
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use super::{DIRECTORY, new_tab};
+use super::lab::scripts::{DIRECTORY, new_tab};
 
 #[wasm_bindgen(module = "node:fs")]
 extern "C" {
