@@ -15,7 +15,7 @@ const UNSUPPORTED: &str = "Only in Apache Kafka's tool: ";
 const SHARED: [(&str, &str, &[&str]); 6] = [
     ("connection options", "consume", &["bootstrap", "command-property", "command-config", "dir"]),
     ("directory option", "status", &["dir"]),
-    ("JSON option", "quorum", &["json"]),
+    ("JSON option", "status", &["json"]),
     ("JSON option of actions", "kill", &["json"]),
     (
         "format options",
