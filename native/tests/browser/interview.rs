@@ -167,6 +167,23 @@ async fn a_chain_ends_in_an_open_question_and_the_result_is_kept() {
 }
 
 #[tokio::test]
+async fn a_low_window_shows_the_key_points_before_it_offers_to_leave_them() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    page.emulate_display(390, 480, &[]).await;
+    page.eval(r#"localStorage['kafka-lab.learner'] = '{"sitting": {"rounds": [{"open": "Q001"}]}}'"#).await;
+    page.goto(&server.url("/#interview")).await;
+    page.press_button("Show the model answer").await;
+
+    page.find("button", "Assess your answer").await;
+    assert!(page.try_find("button", "Answer the follow-up").await.is_none());
+    page.press_button("Assess your answer").await;
+    page.find("button", "Answer the follow-up").await;
+    assert!(page.is_fully_visible(".iv-points label:last-child").await);
+    page.close().await;
+}
+
+#[tokio::test]
 async fn a_follow_up_runs_on_the_cluster_and_a_missed_point_returns() {
     let Some(server) = Server::serve() else { return };
     let candidate = Candidate { page: Page::open(&server.url("/#course"), 1440, 900).await };

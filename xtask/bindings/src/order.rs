@@ -34,7 +34,8 @@ struct Order {
 
 impl Order {
     fn of(wasm: &[u8]) -> Result<Self> {
-        let (mut imported, mut defined) = (0, 0);
+        let mut imported = 0;
+        let mut defined = 0;
         let mut names = BTreeMap::new();
         for payload in Parser::new(0).parse_all(wasm) {
             match payload? {

@@ -66,13 +66,16 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
     };
 
     // A learner who has not seen the key points would leave them unticked, so the main button leads to them first.
-    let (card, has_hidden_points) = (use_node_ref(), use_state_eq(|| false));
+    let card = use_node_ref();
+    let has_hidden_points = use_state_eq(|| false);
     use_effect_with(attempt.outcome().map(|it| it.score() == 0), {
-        let (card, has_hidden_points) = (card.clone(), has_hidden_points.setter());
+        let card = card.clone();
+        let has_hidden_points = has_hidden_points.setter();
         move |is_unticked| has_hidden_points.set(*is_unticked == Some(true) && hidden_points(&card).is_some())
     });
     let show_points = {
-        let (card, has_hidden_points) = (card.clone(), has_hidden_points.setter());
+        let card = card.clone();
+        let has_hidden_points = has_hidden_points.setter();
         move |_: MouseEvent| {
             hidden_points(&card).iter().for_each(quiz::reveal);
             has_hidden_points.set(false);
@@ -105,7 +108,8 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
 /// Returns the scored key points of `card`, if they reach below the top of its footer.
 fn hidden_points(card: &NodeRef) -> Option<Element> {
     let part = |selector| card.cast::<Element>()?.query_selector(selector).ok()?;
-    let (points, footer) = (part(".iv-points")?, part(".iv-footer")?);
+    let points = part(".iv-points")?;
+    let footer = part(".iv-footer")?;
     (points.get_bounding_client_rect().bottom() > footer.get_bounding_client_rect().top()).then_some(points)
 }
 

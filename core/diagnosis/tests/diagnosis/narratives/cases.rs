@@ -171,7 +171,7 @@ fn a_cooperative_rebalance_ends_with_its_second_round() {
     let run = run("groups", "add-consumer 10s");
     assert_lines(&text(&run.narratives(&run.world.view())), &lines);
     assert_lines(&narrate_live(&run, Some).0, &["Consumer C started.", lines[1], lines[3]]);
-    let external = ["C joined *", "  Group billing got the assignment of generation *"];
+    let external = ["Consumer C joined *", "  Group billing got the assignment of generation *"];
     assert_lines(&narrate_live(&run, of_servers).0, &external);
 }
 
@@ -189,9 +189,8 @@ fn a_split_vote_skips_an_epoch() {
 
 #[test]
 fn a_killed_controller_does_not_resign_when_it_returns() {
-    let told = narrate("sandbox", "kill:101 10s start:101 5s");
-    assert!(!format!("{told:?}").contains("resigned"), "{told:?}");
-    assert!(format!("{told:?}").contains("Controller 101 started again, and no longer leads"), "{told:?}");
+    let text = narrate("sandbox", "kill:101 10s start:101 5s");
+    assert!(text.contains("Controller 101 started again, and no longer leads") && !text.contains("resigned"), "{text}");
 }
 
 #[test]
