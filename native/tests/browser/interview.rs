@@ -169,10 +169,15 @@ async fn a_chain_ends_in_an_open_question_and_the_result_is_kept() {
 #[tokio::test]
 async fn a_low_window_shows_the_key_points_before_it_offers_to_leave_them() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#course"), 1440, 900).await;
-    page.emulate_display(390, 480, &[]).await;
-    page.eval(r#"localStorage['kafka-lab.learner'] = '{"sitting": {"rounds": [{"open": "Q001"}]}}'"#).await;
+    let candidate = Candidate { page: Page::open(&server.url("/#course"), 1440, 900).await };
+    let page = &candidate.page;
+    page.eval(r#"localStorage['kafka-lab.learner'] = '{"sitting": {"rounds": [{"open": "Q043"}]}}'"#).await;
     page.goto(&server.url("/#interview")).await;
+    page.press_button("Test it on the cluster").await;
+    candidate.wait_for_place("Question 1 of 1, on the cluster").await;
+    candidate.answer().await;
+    candidate.lock_in().await;
+    page.emulate_display(390, 480, &[]).await;
     page.press_button("Show the model answer").await;
 
     page.find("button", "Assess your answer").await;
@@ -180,7 +185,7 @@ async fn a_low_window_shows_the_key_points_before_it_offers_to_leave_them() {
     page.press_button("Assess your answer").await;
     page.find("button", "Answer the follow-up").await;
     assert!(page.is_fully_visible(".iv-points label:last-child").await);
-    page.close().await;
+    candidate.page.close().await;
 }
 
 #[tokio::test]
