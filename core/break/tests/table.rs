@@ -124,7 +124,7 @@ fn a_finding_and_its_repair_replay_from_their_scenarios() {
 
     let narrative = Vec::from_iter(lost.narrative.iter().map(|line| line.text.as_str())).join(" ");
     assert!(
-        narrative.contains("crashes") && narrative.contains("took over") && narrative.ends_with("saw no error."),
+        narrative.contains("crashes") && narrative.contains("took over") && narrative.ends_with("followers have it."),
         "{narrative}"
     );
 }
