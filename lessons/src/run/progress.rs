@@ -188,9 +188,12 @@ impl Progress {
     }
 
     /// Whether every variable in the lesson's `[facts]` table has a value. A real cluster that is still starting may
-    /// not provide all of these values yet.
+    /// not provide all of these values yet, or only some elements of a list.
     pub fn knows(&self, lesson: &Lesson) -> bool {
-        lesson.facts.iter().all(|(name, _)| self.fact(name).is_some_and(|fact| !fact.is_none()))
+        fn is_complete(value: &Value) -> bool {
+            if let Value::List(elements) = value { elements.iter().all(is_complete) } else { !value.is_none() }
+        }
+        lesson.facts.iter().all(|(name, _)| self.fact(name).is_some_and(is_complete))
     }
 
     /// Returns the value of the variable `name` from the lesson's `[facts]` table, which is evaluated once, at the

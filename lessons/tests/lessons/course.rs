@@ -25,6 +25,23 @@ fn the_paths_take_the_times_that_their_titles_promise() {
 }
 
 #[test]
+fn a_lesson_begins_on_a_real_cluster_once_every_leader_has_reported() {
+    for lesson in lab_lessons::lessons().into_iter().filter(|lesson| lesson.native) {
+        let mut world = World::new(Scenario::parse(&lesson.scenario).expect("a scenario"), lesson.seed);
+        world.run_until(lesson.begins_at);
+        let mut view = world.view();
+        assert!(lab_lessons::Progress::begin(&lesson, &view).knows(&lesson), "{}", lesson.name);
+
+        // This lesson stores the end offset of each partition in a list.
+        if lesson.name == "keys" {
+            let brokers = view.nodes.iter_mut().filter_map(|node| node.broker.as_mut());
+            brokers.for_each(|broker| broker.replicas.retain(|replica| replica.name.partition != 2));
+            assert!(!lab_lessons::Progress::begin(&lesson, &view).knows(&lesson));
+        }
+    }
+}
+
+#[test]
 fn paths_name_current_lessons_and_existing_challenges() {
     for path in course::paths() {
         assert_eq!(Vec::from_iter(path.entries().iter().map(|lesson| lesson.name)), path.lessons);
