@@ -37,8 +37,9 @@ const PRODUCT: [&str; 12] = [
 /// Writes the page of a run of `--all` that has passed.
 pub(super) fn record_ci(origin: &Origin, reports: &[Report], whole: Times) -> Result<()> {
     let body = format!(
-        "This is one run of `.ci/run --record` in a fresh clone, which took {:.0} minutes. The tools were installed.\n\
-         Times are in seconds, and [Testing](../develop/testing.md#where-the-time-goes) explains the columns.\n\n{}",
+        "This is one run of `.ci/run --record` in a fresh clone, which took {:.0} minutes with the installation of any\n\
+         missing tools. Times are in seconds, and [Testing](../develop/testing.md#where-the-time-goes) explains the \
+         columns.\n\n{}",
         whole.wall.as_secs_f64() / 60.0,
         summary::markdown(reports, whole)
     );
