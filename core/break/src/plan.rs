@@ -8,6 +8,8 @@ use crate::{Place, scenario::number};
 pub const MAX_FAULTS: u32 = 3;
 /// A longer retention is not simulated, because few outages last that long.
 pub(crate) const SHORT_RETENTION_MS: i64 = 86_400_000;
+/// A `linger.ms` with which two batches reach the leader within one round trip of its followers.
+pub(crate) const CRASH_LINGER_MS: i64 = 5;
 
 pub struct Plan {
     pub name: &'static str,
@@ -23,6 +25,9 @@ pub struct Plan {
     pub(crate) needs: Need,
     /// The statements that it adds to the scenario.
     pub(crate) setup: &'static str,
+    /// The limit on the producer's `linger.ms`. A plan that needs batches in quick succession has one, because the
+    /// search's few records never fill a batch.
+    pub(crate) max_linger_ms: i64,
     pub(crate) steps: &'static [Step],
     /// The time by which everything has recovered.
     pub(crate) ends_ms: u64,
@@ -85,6 +90,7 @@ const WRITING: Plan = Plan {
     place: Place::Log,
     needs: Need::Nothing,
     setup: "",
+    max_linger_ms: i64::MAX,
     steps: &[],
     ends_ms: 0,
 };
@@ -112,6 +118,7 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "broker-crash",
         summary: "the leader crashes",
         subject: "One broker crash",
+        max_linger_ms: CRASH_LINGER_MS,
         // The second record reaches the leader between two fetches of its followers.
         steps: &[
             (At(10_000), "", ""),

@@ -30,7 +30,7 @@ pub(crate) fn is(settings: &Settings, key: Key, word: Word) -> bool {
 /// Returns the scenario of `plan` without its faults.
 pub(crate) fn write(settings: &Settings, plan: &Plan) -> String {
     let parts = match plan.place {
-        Place::Log => [cluster(settings), producer(settings)],
+        Place::Log => [cluster(settings), producer(settings, plan)],
         Place::Consumer => [topic_for_reading(settings, plan), consumer(settings, plan)],
     };
 
@@ -57,7 +57,7 @@ fn cluster(settings: &Settings) -> String {
 }
 
 /// The simulated producer is Java's, which has stricter limits than librdkafka's.
-fn producer(settings: &Settings) -> String {
+fn producer(settings: &Settings, plan: &Plan) -> String {
     let is_idempotent = is(settings, Key::EnableIdempotence, Word::True);
     let in_flight =
         number(settings, Key::MaxInFlight).min(if is_idempotent { MAX_IDEMPOTENT_IN_FLIGHT } else { MAX_IN_FLIGHT });
@@ -66,9 +66,11 @@ fn producer(settings: &Settings) -> String {
     let delivery_ms = Some(number(settings, Key::DeliveryTimeoutMs)).filter(|ms| *ms > 0).unwrap_or(i32::MAX.into());
     let request_ms = number(settings, Key::RequestTimeoutMs).min(delivery_ms - number(settings, Key::LingerMs)).max(1);
 
-    let keys = [Key::Acks, Key::EnableIdempotence, Key::Retries, Key::RetryBackoffMs, Key::LingerMs, Key::BatchSize];
+    let linger_ms = number(settings, Key::LingerMs).min(plan.max_linger_ms);
+    let keys = [Key::Acks, Key::EnableIdempotence, Key::Retries, Key::RetryBackoffMs, Key::BatchSize];
     format!(
-        "producer P1 {} {}={in_flight} request.timeout.ms={request_ms} delivery.timeout.ms={delivery_ms}",
+        "producer P1 {} linger.ms={linger_ms} {}={in_flight} request.timeout.ms={request_ms} \
+         delivery.timeout.ms={delivery_ms}",
         pairs(settings, &keys),
         Key::MaxInFlight.name(),
     )

@@ -5,9 +5,12 @@ use lab_settings::{Key, Origin, Part, Reading, Setting, Settings, Value, Word};
 
 use crate::{
     Change, Finding, Harm, HarmKind, Measures, Place, Report,
-    plan::SHORT_RETENTION_MS,
+    plan::{CRASH_LINGER_MS, SHORT_RETENTION_MS},
     scenario::{SCALED_RETENTION_MS, is, number},
 };
+
+/// The heading of a report's limits.
+pub const LIMITS: &str = "Problems that your settings share with the recommended ones";
 
 /// Returns a finding's name in a list, such as "1 record lost".
 pub fn title(Finding { harm, measures, .. }: &Finding) -> String {
@@ -187,6 +190,26 @@ pub fn kept(report: &Report, settings: &Settings) -> Option<String> {
     (!repairs.is_empty() && !kept.is_empty()).then(|| format!("No repair needs to change these: {}.", kept.join(", ")))
 }
 
+/// Returns the verdict on Java's automatic commits, if they cause no finding. Many users expect them to.
+pub fn automatic_commits(report: &Report, settings: &Settings) -> Option<String> {
+    // Any setting may be the cause of a finding that has no repair.
+    let is_suspected = |finding: &Finding| {
+        finding.repair.as_ref().is_none_or(|repair| repair.changes.iter().any(|change| change.key == Key::Commit))
+    };
+    if !is(settings, Key::Commit, Word::Auto) || report.findings.iter().any(is_suspected) {
+        return None;
+    }
+
+    // `ConsumerCoordinator.maybeAutoCommitOffsetsAsync` runs inside `poll`, before that returns new records.
+    let is_repeat = |it: &&Finding| it.harm.kind == HarmKind::Duplicated && it.harm.place == Place::Consumer;
+    let repeat = report.limits.iter().find(is_repeat)?;
+    Some(format!(
+        "Automatic commits lost no record, because the simulated consumer finishes its records before it polls again. \
+         They can lose records that your code passes to another thread. {}, which also happens with manual commits.",
+        headline(repeat)
+    ))
+}
+
 /// Returns where a value comes from. `place` names a file's line.
 pub fn origin(settings: &Settings, origin: Origin, place: &dyn Fn(usize, usize) -> String) -> String {
     match origin {
@@ -238,6 +261,11 @@ pub fn simplifications(settings: &Settings) -> Vec<String> {
         "Your producer runs with the recommended consumer, and your consumer with the recommended producer.".into(),
     ];
 
+    if number(settings, Key::LingerMs) > CRASH_LINGER_MS {
+        all.push(format!(
+            "The plan that crashes the leader has linger.ms={CRASH_LINGER_MS}, as if your batches filled up that quickly."
+        ));
+    }
     if (0..SHORT_RETENTION_MS).contains(&number(settings, Key::RetentionMs)) {
         all.push(format!(
             "A retention of under a day is scaled to {} s, and the outage with it.",

@@ -97,6 +97,14 @@ fn weak_consumers() {
 }
 
 #[test]
+fn a_crash_loses_a_record_whatever_the_linger() {
+    for linger_ms in [0, 5, 6, 20, 1000] {
+        let report = report(&format!("acks=1 linger.ms={linger_ms}"), &[], 1);
+        assert_eq!(describe(&report.findings)[0], "Lost in broker-crash: acks=all", "linger.ms={linger_ms}");
+    }
+}
+
+#[test]
 fn a_repair_has_each_change_that_it_needs_and_no_other() {
     let report = report("acks=1 enable.idempotence=false linger.ms=1 batch.size=100000", &[], 1);
     // With `acks=all` alone, the crash would store the record twice instead.

@@ -48,6 +48,19 @@ fn a_report_names_the_pasted_settings_that_no_repair_changes() {
 }
 
 #[test]
+fn a_report_clears_only_the_automatic_commits_that_lose_nothing() {
+    let verdict = "Automatic commits lost no record";
+    let java = stdout(&break_file("group.id=a\nenable.auto.commit=true\n", &["--faults", "1"]));
+    assert!(java.contains(verdict) && java.contains("processed twice, which also happens"), "{java}");
+
+    // The second is librdkafka's, which commits in the background.
+    for text in ["group.id=a\nenable.auto.commit=false\n", "{'group.id': 'a', 'enable.auto.commit': True}"] {
+        let output = stdout(&break_file(text, &["--faults", "1"]));
+        assert!(output.contains("fault plans") && !output.contains(verdict), "{output}");
+    }
+}
+
+#[test]
 fn nothing_found_exits_with_0_and_does_not_claim_safety() {
     let output = break_file("acks=all", &["--faults", "1"]);
     let text = stdout(&output);

@@ -55,8 +55,9 @@ pub(super) fn text(input: &Input, report: &Report) -> Vec<String> {
         lines.extend(finding.repair.iter().flat_map(|repair| repair_text(input, report, finding, repair)));
     }
 
-    lines.extend(text::kept(report, &reading.settings).into_iter().flat_map(|kept| [String::new(), kept]));
-    lines.extend([String::new(), "What also breaks the recommended settings".into()]);
+    let remarks = [text::kept(report, &reading.settings), text::automatic_commits(report, &reading.settings)];
+    lines.extend(remarks.into_iter().flatten().flat_map(|remark| [String::new(), remark]));
+    lines.extend([String::new(), text::LIMITS.into()]);
     lines.extend(
         report.limits.iter().map(|it| format!("  {} ({}).", text::headline(it), count(it.plan().faults, "fault"))),
     );

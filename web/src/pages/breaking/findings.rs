@@ -47,6 +47,7 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
                     <div role="group" aria-label="Findings">{ for report.findings.iter().enumerate().map(item) }</div>
                     if state.search == Search::Done {
                         { text::kept(report, &read.settings).map(|text| html! { <small>{ text }</small> }) }
+                        { text::automatic_commits(report, &read.settings).map(|text| html! { <p class="bk-remark">{ text }</p> }) }
                         { limits(state) }
                     }
                 </div>
@@ -96,7 +97,7 @@ fn limits(state: &State) -> Html {
     };
     html! {
         <details class="bk-limits" open={report.findings.is_empty()}>
-            <summary>{ "What also breaks the recommended settings" }</summary>
+            <summary>{ text::LIMITS }</summary>
             <ul>
                 { for report.limits.iter().map(limit) }
                 if report.max_faults < MAX_FAULTS {
