@@ -147,6 +147,17 @@ async fn the_learners_record_is_followed_to_its_committed_offset() {
 }
 
 #[tokio::test]
+async fn diverged_records_stay_struck_through_on_a_broker_that_is_down() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=sandbox,P1.acks=1"), 1440, 900).await;
+    page.act("cut 1 2; cut 1 3; cut 1 101; cut 1 102; cut 1 103; wait 42s; kill 1").await;
+
+    let stroke = page.eval("getComputedStyle(document.querySelector('.is-down .is-diverged')).backgroundImage").await;
+    assert!(stroke.to_string().contains("linear-gradient"), "{stroke}");
+    page.close().await;
+}
+
+#[tokio::test]
 async fn a_stale_leader_diverges_and_its_loss_is_reported() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=sandbox,P1.acks=1"), 1440, 900).await;
