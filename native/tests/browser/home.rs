@@ -58,6 +58,20 @@ async fn killing_the_leader_shows_the_outage_and_the_election() {
 }
 
 #[tokio::test]
+async fn a_low_phone_shows_the_setting_on_which_the_result_depends() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 390, 664).await;
+    page.press_button("Kill the leader").await;
+    wait_for_the_result(&page).await;
+
+    assert!(page.text(".hm-result").await.contains("acks=all"));
+    for part in [".hm-bracket > small", ".hm-action .is-primary"] {
+        assert!(page.is_fully_visible(part).await, "{part}");
+    }
+    page.close().await;
+}
+
+#[tokio::test]
 async fn a_double_click_stays_on_the_page_and_the_result_fits_the_screen() {
     let Some(server) = Server::serve() else { return };
     for (width, height) in [(1280, 720), (390, 844)] {

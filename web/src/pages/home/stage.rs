@@ -64,6 +64,7 @@ impl FailoverPicture<'_> {
         let handles =
             Vec::from_iter(brokers.iter().map(|id| Handle { place: Some(place(id)), scroll, ..Handle::default() }));
         let producer = self.view.producers().next().map(|it| it.id);
+        let acks = self.view.producers().next().map(|it| it.acks.as_str());
         let controller = self.view.active_controller().map(|it| it.id);
         let routing = Routing::Map { wires: self.wires(producer, controller), onpress: None };
         let frame = if snapshot.playhead.is_settled { Rc::default() } else { snapshot.frame.clone() };
@@ -75,7 +76,7 @@ impl FailoverPicture<'_> {
                     <i class="hm-board" data-place={Place::Board.to_string()} />
                     <div>{ for brokers.iter().map(|broker| self.switch(*broker, onact)) }</div>
                     { self.crash(first) }
-                    <div class="hm-columns hm-result">{ self.failover.and_then(|it| it.outcome).map(|it| result(it, first, self.newest())) }</div>
+                    <div class="hm-columns hm-result">{ self.failover.and_then(|it| it.outcome).map(|it| result(it, acks, first, self.newest())) }</div>
                 </PictureView>
                 <div class="hm-beats" aria-hidden="true">{ for brokers.iter().map(|broker| self.heartbeats(*broker)) }</div>
                 <div class="hm-party hm-controller" data-place={controller.map(|id| Place::Controller(id).to_string())}><Glyph name="hex" /><b>{ "Controller" }</b>{ self.controller_status() }</div>
@@ -245,7 +246,7 @@ fn callout(number: usize, text: String, tone: Option<&'static str>) -> Html {
 }
 
 /// Renders the brackets under the records that were acknowledged before the election, and under those that waited.
-fn result(outcome: Outcome, first: i64, end: i64) -> Html {
+fn result(outcome: Outcome, acks: Option<&str>, first: i64, end: i64) -> Html {
     let Outcome { acknowledged, lost, waited, has_caught_up, .. } = outcome;
     let tone = if lost == 0 { "is-good" } else { "is-bad" };
     let style = format!("--split:{}", grid_line(acknowledged - lost, first));
@@ -260,6 +261,7 @@ fn result(outcome: Outcome, first: i64, end: i64) -> Html {
         <>
             <p class={classes!("hm-bracket", "is-earlier", tone)} style={style.clone()}>
                 { callout(3, format!("{acknowledged} acknowledged, {lost} lost"), Some(tone)) }
+                if let Some(acks) = acks { <small>{ format!("with the setting acks={acks}") }</small> }
             </p>
             if waited > 0 { <p class="hm-bracket is-later" {style}>{ waiting }</p> }
         </>
