@@ -180,9 +180,9 @@ async fn a_low_window_shows_the_key_points_before_it_offers_to_leave_them() {
     page.emulate_display(390, 480, &[]).await;
     page.press_button("Show the model answer").await;
 
-    page.find("button", "Assess your answer").await;
+    page.find("button", "Go to the key points").await;
     assert!(page.try_find("button", "Answer the follow-up").await.is_none());
-    page.press_button("Assess your answer").await;
+    page.press_button("Go to the key points").await;
     page.find("button", "Answer the follow-up").await;
     assert!(page.is_fully_visible(".iv-points label:last-child").await);
     candidate.page.close().await;

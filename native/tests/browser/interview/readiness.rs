@@ -48,12 +48,12 @@ async fn answers_of_every_release_count_under_their_topics_and_a_failed_download
     open_with(page, &server, &json!({ "answers": answers })).await;
     page.find("form", "Interview").await;
     let expected = [
-        "Topics and partitions: Weak. 0 of 3 self-assessed",
+        "Topics and partitions: Weak. 0 of 3 with all points",
         "Replication: Weak. 0 of 5 correct",
         "Consumer groups: Right so far. 1 of 1 correct",
-        "Offsets and delivery: Weak. 0 of 1 correct, 0 of 1 self-assessed",
+        "Offsets and delivery: Weak. 0 of 1 correct, 0 of 1 with all points",
         "KRaft controllers: Weak. 0 of 1 correct",
-        "Security: Weak. 0 of 1 self-assessed",
+        "Security: Weak. 0 of 1 with all points",
     ];
     assert_eq!(page.eval(ANSWERED_TOPICS).await, json!(expected));
     assert!(page.is_fully_visible(".rd-topics").await);

@@ -82,7 +82,7 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
         }
     };
     let instead = has_hidden_points.then(|| {
-        html! { <button type="button" class="ui-button is-primary" onclick={show_points}>{ "Assess your answer" }</button> }
+        html! { <button type="button" class="ui-button is-primary" onclick={show_points}>{ "Go to the key points" }</button> }
     });
     html! {
         <article class="ui-card iv-card iv-open" aria-label="Open question" ref={card}>

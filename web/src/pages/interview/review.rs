@@ -42,12 +42,10 @@ pub(super) fn due<'a>(saved: &'a SavedProgress, readiness: &Readiness, level: &s
 pub(super) fn missed_points(due: &[&Answer]) -> Html {
     let mut ids = Vec::new();
     let mut rows = Vec::new();
-    let mut count = 0;
     for answer in due {
         let Some(model) = answers::get(&answer.quiz) else { continue };
         let points = Vec::from_iter(model.points.iter().filter(|it| answer.missed.contains(&it.text)).map(point));
         if !points.is_empty() {
-            count += points.len();
             ids.push(model.id.clone());
             rows.push(
                 html! { <div><h3>{ formatted(&model.question) }</h3><ul class="iv-missed">{ for points }</ul></div> },
@@ -65,7 +63,7 @@ pub(super) fn missed_points(due: &[&Answer]) -> Html {
                 <h2>{ "Key points to review" }</h2>
                 <a class="ui-button" href={Review::Questions(ids).address()}>{ "Answer these questions again" }</a>
             </header>
-            <p class="iv-note">{ format!("You left {count} unticked. Each stays here until a later answer covers it.") }</p>
+            <p class="iv-note">{ "You did not tick these. Each stays here until a later answer covers it." }</p>
             <div class="rd-points" role="group" aria-label="Key points" tabindex="0">{ for rows }</div>
         </section>
     }

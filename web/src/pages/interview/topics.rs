@@ -54,8 +54,8 @@ pub(super) fn totals(readiness: &Readiness) -> Html {
 pub(super) fn rule() -> Html {
     let text = "These counts cover all your lessons, quizzes and interviews. Each question counts once, with your latest answer. \
         To correct a mistake, answer its question again a day or more later. A lesson's first guesses do not count. \
-        A self-assessed answer is right if it has every key point that the question asked for, but cannot make a topic solid. \
-        None of this predicts the result of a real interview.";
+        “With all points” counts the answers in which you ticked every key point. These are self-assessed, so they cannot make a \
+        topic solid. None of this predicts the result of a real interview.";
     html! { <p class="iv-note rd-rule">{ text }</p> }
 }
 
@@ -70,7 +70,7 @@ fn standing(topic: &Topic) -> &'static str {
 
 fn counts(topic: &Topic, saved: &SavedProgress) -> Vec<String> {
     let mut counts = Vec::new();
-    for (tally, name) in [(topic.marked, "correct"), (topic.self_assessed, "self-assessed")] {
+    for (tally, name) in [(topic.marked, "correct"), (topic.self_assessed, "with all points")] {
         if tally.of > 0 {
             counts.push(format!("{} of {} {name}", tally.right, tally.of));
         }
