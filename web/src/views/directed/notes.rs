@@ -30,6 +30,11 @@ impl Cx<'_> {
         self.subject(&format!("at {}", at.0))
     }
 
+    /// Returns the name of that instant's mark on the time axis.
+    pub(super) fn tick(&self, at: Time) -> String {
+        self.subject(&format!("tick {}", at.0))
+    }
+
     pub(super) fn callouts(&self) -> Vec<Callout> {
         self.row.notes.iter().map(|note| self.callout(note)).collect()
     }
@@ -54,7 +59,10 @@ impl Cx<'_> {
             }
             _ => [items, whole],
         };
-        Callout { note: note.clone(), subjects, is_bracket }
+
+        // On the bands themselves, a number would cover their labels.
+        let spot = (matches!(self.row.body, Body::Bands(_)) && note.number.is_some()).then(|| self.tick(note.at));
+        Callout { note: note.clone(), subjects, spot, is_bracket }
     }
 
     /// Whether a callout can stand below the row's name. Wires that pass rows run there.

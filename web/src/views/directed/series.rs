@@ -128,7 +128,13 @@ impl Cx<'_> {
         };
         let moment = |(note, at_ms): (&Note, u64)| {
             let share = at_ms as f64 / all.first().map_or(0, |band| band.length_ms).max(1) as f64;
-            html! { <em class="dr-subject" style={format!("--share:{share:.3}")} data-subject={self.instant(note.at)} /> }
+            let style = format!("--share:{share:.3}");
+            html! {
+                <>
+                    <em class="dr-subject" style={style.clone()} data-subject={self.instant(note.at)} />
+                    <em class="dr-subject is-tick" {style} data-subject={self.tick(note.at)} />
+                </>
+            }
         };
         html! {
             <div class="dr-chart" style={self.time_style()} aria-hidden="true">

@@ -37,6 +37,8 @@ pub(super) struct Callout {
     pub note: Note,
     /// The elements that it is about, and those that stand for them if they are not drawn.
     pub subjects: [Vec<String>; 2],
+    /// The element that has its number while it is listed, if that is not its subject.
+    pub spot: Option<String>,
     /// Whether it is about several records or parts.
     pub is_bracket: bool,
 }
@@ -58,6 +60,8 @@ struct Found {
     text: String,
     is_due: bool,
     subject: Option<Rect>,
+    /// Where its number stands while it is listed.
+    spot: Option<Rect>,
     /// The name of the part that it is about.
     name: Option<String>,
     placement: Option<Placement>,
@@ -128,7 +132,9 @@ fn arrange(list: &Element, callouts: &[Callout], earlier: &[Found], may_retry: b
         let subject = subject.map(|it| if callout.is_bracket { grown(it, BRACKET_PX) } else { it });
         let same = earlier.iter().find(|it| it.text == text && it.subject == subject);
         let is_hopeless = same.is_some_and(|it| it.placement.is_none() && it.is_due == is_due && !may_retry);
-        let found = Found { text, is_due, subject, name: name.flatten(), placement: same.and_then(|it| it.placement) };
+        let spot = callout.spot.clone().and_then(|name| ruler.subject(&[name])).map(|(it, _)| it).or(subject);
+        let placement = same.and_then(|it| it.placement);
+        let found = Found { text, is_due, subject, spot, name: name.flatten(), placement };
         tasks.push(Task { callout, note, found, is_hopeless });
     }
 
@@ -200,9 +206,10 @@ fn draw(callout: &Callout, all: &[Found], onseek: Option<&Callback<Time>>) -> Ht
     let is_listed = found.is_some() && placement.is_none() && is_due;
 
     // The numbers on one subject stand side by side.
+    let spot = found.and_then(|it| it.spot);
     let earlier = all.iter().take_while(|it| it.text != text);
-    let before = earlier.filter(|it| it.is_due && it.placement.is_none() && it.subject == subject).count();
-    let spot = subject.map(|it| format!("{};--before-it:{before}", it.style()));
+    let before = earlier.filter(|it| it.is_due && it.placement.is_none() && it.spot == spot).count();
+    let spot = spot.map(|it| format!("{};--before-it:{before}", it.style()));
 
     // Away from its subject, a callout names it.
     let name = found.and_then(|it| it.name.as_ref()).filter(|_| is_listed);
