@@ -283,6 +283,8 @@ fn assert_plays(directory: &Path) {
     mistakes.retain(|mistake| !mistake.problem.contains("is used before it is introduced"));
     // Only today's course must choose the offsets of rows that a question borrows. Other lessons show the first ones.
     mistakes.retain(|mistake| !mistake.problem.starts_with("in Show me: the subject has the offsets"));
+    // Likewise, only today's course limits the length of a button.
+    mistakes.retain(|mistake| !(mistake.problem.contains("the button ") && mistake.problem.ends_with(" characters")));
     assert!(mistakes.is_empty(), "{directory:?}: {mistakes:#?}");
 }
 
