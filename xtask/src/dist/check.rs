@@ -97,7 +97,8 @@ fn pip(sh: &Shell, wheel: &Path) -> Result<()> {
     cmd!(sh, "{pip} install --quiet --no-index {wheel}").env("PATH", EMPTY_PATH).quiet().run()?;
 
     let binary = venv.join("bin/kafka-lab");
-    cluster(sh, sh.cmd(binary).env("PATH", EMPTY_PATH))
+    cluster(sh, sh.cmd(&binary).env("PATH", EMPTY_PATH))?;
+    break_settings(sh, &binary)
 }
 
 fn uvx(sh: &Shell, wheel: &Path) -> Result<()> {
@@ -132,11 +133,12 @@ fn image(sh: &Shell, context: &Path, base: Option<&str>) -> Result<()> {
     outcome.and(removed.context("cannot remove the image"))
 }
 
-/// Checks a cluster, and also what is the same in every package: the page's files, nodes as separate processes, and
-/// the absence of mutations.
+/// Checks a cluster, and also what is the same in every package: the page's files, `break`, nodes as separate
+/// processes, and the absence of mutations.
 fn release_binary(sh: &Shell, binary: &Path) -> Result<()> {
     cluster(sh, sh.cmd(binary).env("PATH", EMPTY_PATH))?;
     lab::check_page(binary)?;
+    break_settings(sh, binary)?;
 
     let processes = LabCluster::up(binary, 3)?;
     store_record(sh, &processes.bootstrap)?;
@@ -179,6 +181,21 @@ fn store_record(sh: &Shell, bootstrap: &str) -> Result<()> {
 
     let read = cmd!(sh, "kcat -b {bootstrap} -t orders -C -e -q").quiet().read()?;
     ensure!(read == "coffee", "kcat read {read:?}");
+    Ok(())
+}
+
+/// Checks that `break` finds the loss with `acks=1`, and the change that prevents it.
+fn break_settings(sh: &Shell, binary: &Path) -> Result<()> {
+    sh.write_file("producer.properties", "acks=1\n")?;
+    let output = cmd!(sh, "{binary} break producer.properties").env("PATH", EMPTY_PATH).ignore_status().output()?;
+
+    let report = String::from_utf8_lossy(&output.stdout);
+    ensure!(
+        output.status.code() == Some(1) && report.contains("+ acks=all"),
+        "`break` did not report the loss with acks=1, and ended with {}:\n{report}{}",
+        output.status,
+        String::from_utf8_lossy(&output.stderr)
+    );
     Ok(())
 }
 
