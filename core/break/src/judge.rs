@@ -268,10 +268,11 @@ fn rows(kind: HarmKind, anomalies: &[&Anomaly], arrived: &[u64]) -> Vec<Row> {
         HarmKind::Duplicated => is_repeat(index),
         _ => harmed.contains(&arrived[index]),
     };
+    let shown = Row::from_iter((start..arrived.len()).take(SHOWN).map(|index| (arrived[index], is_marked(index))));
 
-    let written = (from..).take(SHOWN).map(|number| (number, kind == HarmKind::Lost && harmed.contains(&number)));
-    vec![
-        written.collect(),
-        (start..arrived.len()).take(SHOWN).map(|index| (arrived[index], is_marked(index))).collect(),
-    ]
+    // An earlier record that only the first row has would look lost.
+    let lowest = shown.iter().map(|(number, _)| *number).min().filter(|_| kind == HarmKind::Duplicated);
+    let is_lost = |number: u64| kind == HarmKind::Lost && harmed.contains(&number);
+    let written = (lowest.unwrap_or(from)..).take(SHOWN).map(|number| (number, is_lost(number)));
+    vec![written.collect(), shown]
 }

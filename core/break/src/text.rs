@@ -74,10 +74,14 @@ pub(crate) fn ending(harm: &Harm, measures: &Measures, settings: &Settings) -> S
         }
         (HarmKind::Lost, Place::Consumer) => format!("The group has moved past {records} that it never processed."),
         (HarmKind::Duplicated, Place::Log) => {
-            format!("The producer has sent {records} again, and the log now has {them} twice.")
+            let cause = without_idempotence(settings, "the broker cannot recognize a retry");
+            format!("The producer has sent {records} again, and the log now has {them} twice.{cause}")
         }
         (HarmKind::Duplicated, Place::Consumer) => format!("The consumer has processed {records} a second time."),
-        (HarmKind::Reordered, _) => "A retried record has reached the log after one that was sent later.".into(),
+        (HarmKind::Reordered, _) => {
+            let cause = without_idempotence(settings, "the broker does not check the order");
+            format!("A retried record has reached the log after one that was sent later.{cause}")
+        }
         (HarmKind::AbortedRead, _) => format!("The consumer has processed {records} of aborted transactions."),
         (HarmKind::Blocked, Place::Consumer) => format!("The consumer has processed none of {records}."),
         (HarmKind::Blocked, _) if measures.failed_sends > 0 => {
@@ -86,6 +90,18 @@ pub(crate) fn ending(harm: &Harm, measures: &Measures, settings: &Settings) -> S
         (HarmKind::Blocked, _) => {
             format!("No record was acknowledged for {}, while {records} waited.", tenths(measures.pause_ms))
         }
+    }
+}
+
+/// Returns a space and a sentence that names the lack of idempotence as the cause of `effect`, or nothing if the
+/// producer is idempotent. Only its batches have the sequence numbers that a broker checks (KIP-98).
+fn without_idempotence(settings: &Settings, effect: &str) -> String {
+    match settings.get(Key::EnableIdempotence).origin {
+        _ if is(settings, Key::EnableIdempotence, Word::True) => String::new(),
+        Origin::Because(key) => {
+            format!(" With {}, idempotence is off, so {effect}.", setting(key, settings.get(key).value))
+        }
+        _ => format!(" Without idempotence, {effect}."),
     }
 }
 
@@ -129,6 +145,16 @@ pub fn comparison(finding: &Finding) -> Vec<(&'static str, [String; 2])> {
     let replicas = repair.changes.iter().find(|change| change.key == Key::ReplicationFactor);
     rows.extend(replicas.map(|change| ("Replicas of each record", [change.from.to_string(), change.to.to_string()])));
     rows
+}
+
+/// Returns the sentences that qualify the times of a [`comparison`].
+pub fn times(finding: &Finding, settings: &Settings) -> String {
+    match finding.plan().max_linger_ms {
+        limit if limit < number(settings, Key::LingerMs) => {
+            format!("Times are simulated, here with linger.ms={limit}, as if your batches filled up that quickly.")
+        }
+        _ => "Times are simulated.".into(),
+    }
 }
 
 /// Returns the verdict of a complete search without findings.
@@ -179,14 +205,17 @@ pub fn also_removes(report: &Report, finding: &Finding) -> Option<String> {
     (!titles.is_empty()).then(|| format!("It also removes {}.", titles.join(" and ")))
 }
 
-/// Returns the sentence on the pasted principal settings that no repair changes, if there are any.
+/// Returns the sentence on the pasted principal settings that no repair changes, if there are any. It leaves out
+/// [`automatic_commits`], which have their own.
 pub fn kept(report: &Report, settings: &Settings) -> Option<String> {
     // Any setting may be the cause of a finding that has no repair.
     let repairs = report.findings.iter().map(|finding| finding.repair.as_ref()).collect::<Option<Vec<_>>>()?;
     let is_changed = |key| repairs.iter().flat_map(|repair| &repair.changes).any(|change| change.key == key);
 
     let pasted = PRINCIPAL.iter().map(|key| settings.get(*key)).filter(|it| matches!(it.origin, Origin::Line { .. }));
-    let kept = Vec::from_iter(pasted.filter(|it| !is_changed(it.key)).map(|it| setting(it.key, it.value)));
+    let has_verdict = |key| key == Key::Commit && automatic_commits(report, settings).is_some();
+    let kept = pasted.filter(|it| !is_changed(it.key) && !has_verdict(it.key));
+    let kept = Vec::from_iter(kept.map(|it| setting(it.key, it.value)));
     (!repairs.is_empty() && !kept.is_empty()).then(|| format!("No repair needs to change these: {}.", kept.join(", ")))
 }
 
@@ -205,7 +234,8 @@ pub fn automatic_commits(report: &Report, settings: &Settings) -> Option<String>
     let repeat = report.limits.iter().find(is_repeat)?;
     Some(format!(
         "Automatic commits lost no record, because the simulated consumer finishes its records before it polls again. \
-         They can lose records that your code passes to another thread. {}, which also happens with manual commits.",
+         If your code passes records to another thread, they can be lost, so commit manually after processing them. \
+         {}, which also happens with manual commits.",
         headline(repeat)
     ))
 }

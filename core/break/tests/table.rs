@@ -1,6 +1,6 @@
 //! Each weak setting gives its findings, with the repair that a Kafka engineer would expect.
 
-use lab_break::{Finding, Report, SEED, search, text};
+use lab_break::{Finding, HarmKind, Report, SEED, search, text};
 use lab_settings::{File, Key, Origin, Setting, Value, Word, read};
 use lab_sim::sim::{Outcome, Scenario, World};
 
@@ -101,6 +101,34 @@ fn a_crash_loses_a_record_whatever_the_linger() {
     for linger_ms in [0, 5, 6, 20, 1000] {
         let report = report(&format!("acks=1 linger.ms={linger_ms}"), &[], 1);
         assert_eq!(describe(&report.findings)[0], "Lost in broker-crash: acks=all", "linger.ms={linger_ms}");
+    }
+}
+
+#[test]
+fn only_a_run_with_a_shorter_linger_says_so() {
+    let settings = read(&[File { name: "", text: "acks=1\nlinger.ms=20" }], &[]).unwrap().settings;
+    let findings = search(&settings, 1, &mut |_| ()).unwrap().findings;
+
+    assert!(findings.len() > 1);
+    for finding in findings {
+        let is_shortened = finding.scenario.contains("linger.ms=5 ");
+        assert_eq!(is_shortened, finding.plan == "broker-crash");
+        assert_eq!(text::times(&finding, &settings).contains("linger.ms=5"), is_shortened, "{}", finding.plan);
+    }
+}
+
+#[test]
+fn a_duplicate_names_its_cause_and_shows_no_record_as_missing() {
+    for (changes, cause) in
+        [("acks=1", "With acks=1, idempotence is off"), ("enable.idempotence=false", "Without idempotence")]
+    {
+        let findings = report(changes, &[], 1).findings;
+        let finding = findings.iter().find(|it| it.harm.kind == HarmKind::Duplicated).expect("a duplicate");
+
+        let ending = &finding.narrative.last().unwrap().text;
+        assert!(ending.contains(cause), "{ending}");
+        let [sent, log] = &finding.harm.rows[..] else { panic!("{:?}", finding.harm.rows) };
+        assert_eq!(sent[0].0, log[0].0, "{changes}");
     }
 }
 

@@ -52,6 +52,7 @@ fn a_report_clears_only_the_automatic_commits_that_lose_nothing() {
     let verdict = "Automatic commits lost no record";
     let java = stdout(&break_file("group.id=a\nenable.auto.commit=true\n", &["--faults", "1"]));
     assert!(java.contains(verdict) && java.contains("processed twice, which also happens"), "{java}");
+    assert!(!java.contains("No repair needs"), "{java}");
 
     // The second is librdkafka's, which commits in the background.
     for text in ["group.id=a\nenable.auto.commit=false\n", "{'group.id': 'a', 'enable.auto.commit': True}"] {

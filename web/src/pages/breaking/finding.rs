@@ -86,7 +86,7 @@ fn repair(state: &State, read: &Reading, finding: &Finding, repair: &Repair) -> 
                 <thead><tr><th>{ "The same faults" }</th><th>{ "Yours" }</th><th>{ "Changed" }</th></tr></thead>
                 <tbody>{ for text::comparison(finding).into_iter().map(row) }</tbody>
             </table>
-            <p class="mid">{ text::also_removes(&state.report, finding).map(|it| it + " ") }{ "Times are simulated." }</p>
+            <p class="mid">{ text::also_removes(&state.report, finding).map(|it| it + " ") }{ text::times(finding, &read.settings) }</p>
             { link("ui-button", &repair.scenario, &repair.narrative, html! { <><Glyph name="replay" />{ "Replay with the change" }</> }) }
         </>
     }
