@@ -109,7 +109,7 @@ fn only_a_run_with_a_shorter_linger_says_so() {
     let settings = read(&[File { name: "", text: "acks=1\nlinger.ms=20" }], &[]).unwrap().settings;
     let findings = search(&settings, 1, &mut |_| ()).unwrap().findings;
 
-    assert!(findings.len() > 1);
+    assert!(findings.len() > 1 && findings[0].plan == "broker-crash", "{:?}", describe(&findings));
     for finding in findings {
         let is_shortened = finding.scenario.contains("linger.ms=5 ");
         assert_eq!(is_shortened, finding.plan == "broker-crash");
