@@ -184,6 +184,10 @@ impl Narratives {
             reassigns(narrative) || (narrative.began >= old.at && narrative.nodes().contains(&new.consumer))
         };
 
-        self.narratives.iter().find(interrupts).or_else(|| self.narratives.iter().rfind(concerns)).map(|it| it.number)
+        // A member keeps its partitions if its fault ends within its session (KIP-62), so a later fault is more likely.
+        let has_lasted = |narrative: &&NarrativeFacts| narrative.repaired.is_none() || reassigns(narrative);
+        let interruptions = || self.narratives.iter().filter(interrupts);
+        let interruption = interruptions().find(has_lasted).or_else(|| interruptions().next_back());
+        interruption.or_else(|| self.narratives.iter().rfind(concerns)).map(|it| it.number)
     }
 }

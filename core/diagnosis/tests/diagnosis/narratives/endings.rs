@@ -75,6 +75,18 @@ fn uncommitted_records_are_read_twice() {
 }
 
 #[test]
+fn a_pause_without_a_rebalance_is_not_blamed_for_the_repeats_after_a_crash() {
+    // In some of these, the consumer does not commit between the pause and the crash.
+    for start in 5..10 {
+        let killed = run("shop", &format!("{start}s pause:A 1s resume:A 1s kill:A 55s"));
+        let view = killed.world.view();
+
+        let repeats = latest(&killed).harms.into_iter().filter(|it| it.kind == HarmKind::ReadTwice);
+        assert_eq!(repeats.map(|it| it.records).sum::<u64>(), history::duplicated(&killed, &view), "after {start} s");
+    }
+}
+
+#[test]
 fn blocked_writes_stay_in_view_until_they_resume() {
     for (fault, ending, repair) in [
         ("kill:2 12s kill:3 70s", "Writes with acks=all are rejected: * min.insync.replicas=2.", "start:3 3s"),
