@@ -47,6 +47,17 @@ pub async fn fill(page: &Page, name: &str, text: &str) {
 }
 
 #[tokio::test]
+async fn the_map_leads_to_the_topics_on_a_phone() {
+    let Some(server) = Server::dev(&["--topic", "orders:1"]) else { return };
+    let page = Page::open(&server.url("/#live"), 390, 664).await;
+
+    page.find("link", "Browse topics").await.focus().await;
+    page.press("Enter").await;
+    until_shown(&page, "table[aria-label=Topics]", "orders").await;
+    page.close().await;
+}
+
+#[tokio::test]
 async fn records_are_found_read_and_produced_again() {
     let Some(server) = Server::dev(&["--topic", "orders:1"]) else { return };
     let page = Page::open(&server.url("/#topic=orders"), 1440, 900).await;
