@@ -5,7 +5,7 @@ ARG BASE=docker.io/library/debian:bookworm-slim
 
 # This stage provides the binary and its third-party notices. A checkout builds them, and the context that
 # `cargo xtask dist` writes copies them.
-FROM docker.io/library/rust:1.95-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 COPY . /source
 RUN cargo install --locked --path /source/native --profile dist --root /usr/local
 RUN cat /source/static/challenge/LICENSES.txt /source/web/module/LICENSES.txt >/LICENSES.txt

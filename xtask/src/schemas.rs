@@ -153,7 +153,7 @@ pub fn read_jars(jars: &[PathBuf]) -> Result<BTreeMap<String, Value>> {
         let mut archive = zip::ZipArchive::new(fs::File::open(jar)?).with_context(|| jar.display().to_string())?;
         for index in 0..archive.len() {
             let mut file = archive.by_index(index)?;
-            let name = file.name().to_owned();
+            let name = file.name()?.into_owned();
             if !name.starts_with("common/") || !name.ends_with(".json") {
                 continue;
             }

@@ -75,8 +75,6 @@ fn lab(args: &[String]) -> Result<()> {
 /// Replaces this process with the task's crate, which then gets the signals and sets the exit status. Returns only on
 /// failure.
 fn run_xtask(args: &[String]) -> Result<()> {
-    tools::ensure_current_rust(&tools::shell()?)?;
-
     let (package, args) = match args.split_first() {
         Some((task, rest)) if task == "bench" => ("xtask-bench", rest),
         Some((task, rest)) if task == "site" => ("xtask-site", rest),

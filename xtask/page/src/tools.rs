@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use xshell::{Shell, cmd};
 
 pub const WASM: &str = "wasm32-unknown-unknown";
@@ -26,22 +26,6 @@ pub(crate) fn ask_target_directory() -> Result<PathBuf> {
     let metadata = cmd!(sh, "cargo metadata --no-deps --format-version=1").quiet().read()?;
     let metadata: serde_json::Value = serde_json::from_str(&metadata)?;
     Ok(metadata["target_directory"].as_str().context("Cargo names no target directory")?.into())
-}
-
-/// Fails with advice if the compiler is too old for the workspace. This crate accepts an older one, so that a learner
-/// need not download a toolchain to use the committed module.
-pub fn ensure_current_rust(sh: &Shell) -> Result<()> {
-    let manifest: toml::Table = toml::from_str(&sh.read_file("Cargo.toml")?)?;
-    let needed = manifest["workspace"]["package"]["rust-version"].as_str().context("rust-version is no string")?;
-    let about = cmd!(sh, "rustc --version").quiet().read()?;
-    let installed = about.split([' ', '-']).nth(1).context("rustc names no version")?;
-
-    let numbers = |version: &str| Vec::from_iter(version.split('.').map(|part| part.parse::<u32>().ok()));
-    ensure!(
-        numbers(installed) >= numbers(needed),
-        "this needs Rust {needed} or newer, and you have {installed}. Run `rustup override set {needed}` in the checkout."
-    );
-    Ok(())
 }
 
 pub fn has_target(sh: &Shell, target: &str) -> Result<bool> {

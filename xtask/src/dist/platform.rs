@@ -135,7 +135,7 @@ fn needed_libraries<'a>(file: &ElfFile64<'a>) -> Result<Vec<&'a str>> {
     let (entries, index) = sections.dynamic(endian, file.data())?.context("it has no dynamic section")?;
     let strings = sections.strings(endian, file.data(), index)?;
 
-    let needed = entries.iter().filter(|entry| entry.tag32(endian) == Some(elf::DT_NEEDED));
+    let needed = entries.iter().filter(|entry| entry.tag(endian) == elf::DT_NEEDED);
     needed.map(|entry| Ok(str::from_utf8(entry.string(endian, strings)?)?)).collect()
 }
 
@@ -169,7 +169,7 @@ fn macos(file: &MachOFile64) -> Result<System> {
     let mut commands = file.macho_load_commands()?;
     while let Some(command) = commands.next()? {
         let version = match command.variant()? {
-            LoadCommandVariant::BuildVersion(build) if build.platform.get(endian) == macho::PLATFORM_MACOS => {
+            LoadCommandVariant::BuildVersion(build, _) if build.platform.get(endian) == macho::PLATFORM_MACOS => {
                 build.minos.get(endian)
             }
             LoadCommandVariant::VersionMin(minimum) if command.cmd() == macho::LC_VERSION_MIN_MACOSX => {
@@ -177,7 +177,7 @@ fn macos(file: &MachOFile64) -> Result<System> {
             }
             _ => continue,
         };
-        return Ok(System::MacOs { major: version >> 16, minor: (version >> 8) & 0xff });
+        return Ok(System::MacOs { major: version.major().into(), minor: version.minor().into() });
     }
     bail!("it names no minimum version of macOS")
 }
@@ -205,8 +205,8 @@ mod tests {
     #[test]
     fn a_macos_binary_is_tagged_with_its_minimum_version() {
         for (version, tag) in [(0x0b_00_00, "macosx_11_0_arm64"), (0x0d_03_00, "macosx_14_0_arm64")] {
-            let header = [macho::MH_MAGIC_64, macho::CPU_TYPE_ARM64, 0, macho::MH_EXECUTE, 1, 24, 0, 0];
-            let command = [macho::LC_BUILD_VERSION, 24, macho::PLATFORM_MACOS, version, 0, 0];
+            let header = [macho::MH_MAGIC_64, macho::CPU_TYPE_ARM64.0, 0, macho::MH_EXECUTE.0, 1, 24, 0, 0];
+            let command = [macho::LC_BUILD_VERSION.0, 24, macho::PLATFORM_MACOS.0, version, 0, 0];
             let binary = Vec::from_iter(header.into_iter().chain(command).flat_map(u32::to_le_bytes));
 
             let platform = Platform::of(&binary).unwrap();

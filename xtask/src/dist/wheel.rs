@@ -159,6 +159,6 @@ mod tests {
 
         let record = std::io::read_to_string(zip.by_name(&format!("{name}.dist-info/RECORD")).unwrap()).unwrap();
         assert!(record.contains(&format!("{program},sha256=ungWv48Bz-pBQUDeXa4iI7ADYaOWF3qctBD_YfIAFa0,3\n")));
-        assert!(record.lines().map(|line| line.split(',').next().unwrap()).eq(zip.file_names()));
+        assert!(record.lines().map(|line| line.split(',').next().unwrap()).eq(zip.file_names().map(Result::unwrap)));
     }
 }

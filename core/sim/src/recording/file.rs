@@ -99,7 +99,7 @@ pub(super) fn begin(header: &Header) -> Vec<u8> {
 }
 
 pub(super) fn write(entry: &Entry<&Input>, out: &mut Vec<u8>) {
-    frame(&postcard::to_allocvec(entry).expect("plain data"), out);
+    frame(&postcard::to_vec(entry).expect("plain data"), out);
 }
 
 fn frame(payload: &[u8], out: &mut Vec<u8>) {

@@ -14,7 +14,6 @@ use crate::{
 
 /// Compiles the module in Cargo's directory `target`, and writes it with its bindings to `directory`.
 pub(super) fn compile(sh: &Shell, kind: Kind, target: &Path, directory: &Path) -> Result<()> {
-    tools::ensure_current_rust(sh)?;
     tools::ensure_target(sh, WASM)?;
     print_status("compiling the page; a first build takes 10 to 15 minutes on two cores");
 

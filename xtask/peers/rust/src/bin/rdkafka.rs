@@ -17,7 +17,7 @@ const WAIT: Duration = Duration::from_secs(30);
 
 #[tokio::main]
 async fn main() {
-    let version = format!("0.39.0 (librdkafka {})", rdkafka::util::get_rdkafka_version().1);
+    let version = format!("0.40.0 (librdkafka {})", rdkafka::util::get_rdkafka_version().1);
     serve("rdkafka (crate)", &version, respond).await;
 }
 
