@@ -92,8 +92,8 @@ fn topic_for_reading(settings: &Settings, plan: &Plan) -> String {
 
 fn consumer(settings: &Settings, plan: &Plan) -> String {
     let mut keys = vec![Key::Commit, Key::MaxPollIntervalMs];
-    keys.extend(Some(Key::AutoOffsetReset).filter(|_| plan.needs == Need::NewGroup));
-    keys.extend(Some(Key::IsolationLevel).filter(|_| plan.needs == Need::Transactions));
+    keys.extend((plan.needs == Need::NewGroup).then_some(Key::AutoOffsetReset));
+    keys.extend((plan.needs == Need::Transactions).then_some(Key::IsolationLevel));
 
     let is_background = is(settings, Key::Commit, Word::Background);
     if is_background || is(settings, Key::Commit, Word::Auto) {

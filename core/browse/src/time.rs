@@ -38,7 +38,7 @@ impl Clock {
             return Some((self.now_ms - i64::from(count.trim().parse::<u32>().ok()?) * unit_ms).max(0));
         }
         if let Ok(ms) = text.parse() {
-            return Some(ms).filter(|_| seconds_error(text).is_none());
+            return seconds_error(text).is_none().then_some(ms);
         }
         let (text, zone) = self.split_zone(text)?;
         let offset_at = |ms: i64| zone.unwrap_or_else(|| (self.local_offset_ms)(ms));

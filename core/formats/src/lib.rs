@@ -254,7 +254,7 @@ impl Schema {
 
     /// Returns the canonical text with indentation.
     pub fn pretty(&self) -> String {
-        let json = Some(self.text()).filter(|_| self.format() != Format::Protobuf).map(Json::parse);
+        let json = (self.format() != Format::Protobuf).then(|| self.text()).map(Json::parse);
         json.and_then(Result::ok).map_or_else(|| self.text().to_owned(), |json| format!("{json:#}"))
     }
 

@@ -127,7 +127,7 @@ pub fn set(bytes: &[u8], key: &str, value: &str) -> Vec<u8> {
         if edited.trim_ascii_end().ends_with(b"\\") {
             edited.push(b'\n');
         }
-        edited.extend(line.bytes().chain([b'\n']));
+        edited.extend(line.bytes().chain(*b"\n"));
     }
     edited
 }

@@ -95,7 +95,7 @@ fn split_placeholder(text: &str) -> Option<(&str, &str, &str)> {
         let inside = &text[at + 1..];
         let length = inside.find(|it: char| !it.is_alphanumeric() && !"_-.".contains(it))?;
         let (name, rest) = inside.split_at(length);
-        Some((&text[..at], name, rest.strip_prefix('}')?)).filter(|_| name.contains(char::is_alphanumeric))
+        name.contains(char::is_alphanumeric).then_some((&text[..at], name, rest.strip_prefix('}')?))
     })
 }
 

@@ -249,7 +249,7 @@ impl Wiring<'_> {
 
         if cards.is_empty() {
             // Beyond a row of messages, the record has crossed the network.
-            let sender = Some(writer).filter(|_| !matches!(from, Place::Row(_, Spot::Right)));
+            let sender = (!matches!(from, Place::Row(_, Spot::Right))).then_some(writer);
             self.add(LinkKind::Write, from.clone(), self.place(store.index), [sender, store.broker]);
         }
         for (_, card) in cards {

@@ -125,7 +125,7 @@ impl UpArgs {
             secure: false,
         };
         let base = stored.unwrap_or_else(new);
-        let existing = Some(dir).filter(|_| !self.fresh);
+        let existing = (!self.fresh).then_some(dir);
         let mut config = if self.tiered { tiered::settings(&self.config, existing) } else { self.config.clone() };
         config.extend(self.disks.map(|count| disks::setting(count.into(), existing)).transpose()?);
         Ok(ClusterSpec {

@@ -395,7 +395,7 @@ impl Client {
         match &result {
             Ok(schema) => insert_bounded(&mut cache.schemas, id, schema.clone()),
             Err(error) => {
-                let key = Some(id).filter(|_| !error.is_general);
+                let key = (!error.is_general).then_some(id);
                 // A request that timed out must not count as an old failure at once.
                 let at = if error.is_not_found() { asked_at } else { Instant::now() };
                 insert_bounded(&mut cache.failures, key, (at, error.clone()));

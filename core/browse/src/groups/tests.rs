@@ -33,7 +33,7 @@ fn records(values: &[&str]) -> Vec<Record> {
         let format = if serde_json::from_str::<serde_json::Value>(text).is_ok() { Format::Json } else { Format::Text };
         let value = Content { size: text.len(), format, text: text.to_string(), ..Content::default() };
         let state = if *text == "marker" { State::CommitMarker } else { State::Plain };
-        Record { offset, state, value: Some(value).filter(|_| *text != "null"), ..Record::default() }
+        Record { offset, state, value: (*text != "null").then_some(value), ..Record::default() }
     };
     values.iter().zip(0..).map(record).collect()
 }

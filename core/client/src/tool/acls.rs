@@ -274,7 +274,7 @@ fn entries(flags: &Flags, operations: &[AclOperation]) -> Result<SortedSet<Entry
     for (permission, principal_flag, host_flag) in
         [(Permission::Allow, "allow-principal", "allow-host"), (Permission::Deny, "deny-principal", "deny-host")]
     {
-        let any_host = Some(WILDCARD).filter(|_| !flags.has(host_flag));
+        let any_host = (!flags.has(host_flag)).then_some(WILDCARD);
         for principal in principals(flags, principal_flag)? {
             for host in flags.values(host_flag).map(str::trim).chain(any_host) {
                 let entry =

@@ -133,7 +133,7 @@ pub(super) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, String> {
             return text.map(Cow::Borrowed).map_err(|error| format!("byte {} is not UTF-8", error.valid_up_to() + 1));
         }
     };
-    let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
+    let units: Vec<u16> = bytes.as_chunks().0.iter().map(|&pair| unit(pair)).collect();
     String::from_utf16(&units)
         .map(Cow::Owned)
         .map_err(|_| "the file has a UTF-16 byte order mark but is not UTF-16".into())

@@ -12,7 +12,7 @@ impl Class {
     /// Builds a set from a string of pairs, such as `09af` for the lowercase hexadecimal digits.
     pub(super) fn of(pairs: &str) -> Self {
         let ends: Vec<u32> = pairs.chars().map(u32::from).collect();
-        Self(ends.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect())
+        Self(ends.as_chunks().0.iter().map(|&[first, last]| (first, last)).collect())
     }
 
     /// Returns the POSIX class that RE2/J writes as `[:name:]`.

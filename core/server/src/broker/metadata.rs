@@ -150,7 +150,7 @@ impl Broker {
             ..Default::default()
         };
         // With an authorizer, the controller must see the client's principal (`AutoTopicCreationManager`).
-        let client = Some(reply).filter(|_| self.authorizer.is_standard());
+        let client = self.authorizer.is_standard().then_some(reply);
         let purpose = if client.is_some() { Purpose::AutoCreateForClient } else { Purpose::AutoCreate };
         self.create_topics_for(ctx, client, missing.into_iter().map(topic).collect(), &purpose);
     }

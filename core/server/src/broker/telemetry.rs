@@ -69,6 +69,6 @@ fn random_uuid(rng: &mut fastrand::Rng) -> Uuid {
 /// Computes a client's subscription ID from Java's hash of its instance ID (Kafka:
 /// `ClientMetricsManager.computeSubscriptionId`).
 fn subscription_id(client_instance_id: Uuid) -> i32 {
-    let words = client_instance_id.0.chunks_exact(4).map(|word| u32::from_be_bytes(word.try_into().expect("4 bytes")));
+    let words = client_instance_id.0.as_chunks().0.iter().map(|&word| u32::from_be_bytes(word));
     words.fold(EMPTY_SUBSCRIPTION_CHECKSUM, |hash, word| hash ^ word) as i32
 }

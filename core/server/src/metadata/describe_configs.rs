@@ -214,7 +214,7 @@ impl ResourceQuery<'_> {
         value: Value,
     ) -> DescribeConfigsResourceResult {
         let is_sensitive = kind.is_sensitive();
-        let shown = |value| Some(value).filter(|_| !is_sensitive);
+        let shown = |value| (!is_sensitive).then_some(value);
         let source = value.source() as i8;
         let synonym = |candidate: configs::Candidate| DescribeConfigsSynonym {
             name: candidate.name,

@@ -222,7 +222,7 @@ impl ReplicaManager {
         }
         let dir = &self.dirs[self.moves.announced(key).unwrap_or_else(|| self.dir_of(key))];
         match dir.is_online() {
-            true => Some(dir.id).filter(|_| !(assigned.is_zero() && bug!(PlacementUnreported))),
+            true => (!(assigned.is_zero() && bug!(PlacementUnreported))).then_some(dir.id),
             // The heartbeats report the directory itself.
             false if assigned == dir.id => None,
             false => Some(LOST_DIRECTORY),

@@ -26,22 +26,22 @@ pub struct AbortedTxn {
 impl AbortedTxn {
     /// Decodes a transaction index, up to its first invalid entry.
     pub fn decode_all(bytes: &[u8]) -> impl Iterator<Item = Self> {
-        bytes.chunks_exact(LEN).map_while(Self::decode)
+        bytes.as_chunks().0.iter().map_while(Self::decode)
     }
 
     fn encode(&self) -> [u8; LEN] {
         let mut bytes = [0; LEN];
         bytes[..2].copy_from_slice(&VERSION.to_be_bytes());
         let numbers = [self.producer_id, self.first_offset, self.last_offset, self.last_stable_offset];
-        for (place, number) in bytes[2..].chunks_exact_mut(8).zip(numbers) {
-            place.copy_from_slice(&number.to_be_bytes());
+        for (place, number) in bytes[2..].as_chunks_mut().0.iter_mut().zip(numbers) {
+            *place = number.to_be_bytes();
         }
         bytes
     }
 
-    fn decode(bytes: &[u8]) -> Option<Self> {
+    fn decode(bytes: &[u8; LEN]) -> Option<Self> {
         let (version, numbers) = bytes.split_first_chunk::<2>()?;
-        let mut numbers = numbers.chunks_exact(8).map(|n| i64::from_be_bytes(n.try_into().expect("8 bytes")));
+        let mut numbers = numbers.as_chunks().0.iter().map(|&number| i64::from_be_bytes(number));
         let mut next = || numbers.next();
         let read =
             Self { producer_id: next()?, first_offset: next()?, last_offset: next()?, last_stable_offset: next()? };

@@ -333,7 +333,7 @@ impl ProducerStates {
         if entries.len() != usize::try_from(i32::from_be_bytes(*count)).ok()?.checked_mul(ENTRY)? {
             return None;
         }
-        let entries = entries.chunks_exact(ENTRY).map(|bytes| {
+        let entries = entries.as_chunks::<ENTRY>().0.iter().map(|bytes| {
             let long = |at: usize| i64::from_be_bytes(bytes[at..at + 8].try_into().expect("8 bytes"));
             let int = |at: usize| i32::from_be_bytes(bytes[at..at + 4].try_into().expect("4 bytes"));
             let mut entry = ProducerEntry::new(i16::from_be_bytes([bytes[8], bytes[9]]));

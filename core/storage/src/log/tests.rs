@@ -436,7 +436,7 @@ impl World {
         let values = words.0.iter().filter(|word| !word.contains('=') && !["txn", "keyed"].contains(word));
         for (i, value) in values.enumerate() {
             let (key, value) = match value.split_once(':').filter(|_| words.flag("keyed")) {
-                Some((key, value)) => (Some(key.as_bytes()), Some(value.as_bytes()).filter(|_| value != "null")),
+                Some((key, value)) => (Some(key.as_bytes()), (value != "null").then_some(value.as_bytes())),
                 None => (None, Some(value.as_bytes())),
             };
             batch.push(timestamp + step * i as i64, key, value, &[]);

@@ -49,7 +49,7 @@ impl Lesson {
     /// The seed is ignored for a module's final challenge (an incident), which uses a new seed on every attempt.
     pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
         let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
-        let starts = [Some((&self.scenario, self.seed)), Some(former).filter(|_| !self.is_merged())];
+        let starts = [Some((&self.scenario, self.seed)), (!self.is_merged()).then_some(former)];
         starts.iter().flatten().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
     }
 

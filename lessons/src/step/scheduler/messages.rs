@@ -221,7 +221,7 @@ impl ScheduleInput<'_> {
     fn new_replica(&self, at: Time, response: &Transfer, partition: &TopicPartition) -> Option<Flight> {
         let [from, to] = [response.sender, response.receiver].map(|broker| self.chip(at, partition, broker));
         let is_new = self.samples[0].view.replica(response.receiver, partition).is_none();
-        Some(Flight::new(Transfer { content: Content::Partition, ..response.clone() }, from?, to?)).filter(|_| is_new)
+        is_new.then_some(Flight::new(Transfer { content: Content::Partition, ..response.clone() }, from?, to?))
     }
 
     /// Returns the head of the row that draws the replica of `partition` on `broker`.

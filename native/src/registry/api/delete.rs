@@ -38,7 +38,7 @@ pub(super) fn subject(call: &Call, name: &str) -> ApiResult<Value> {
         check_unreferenced(state, subject, None, is_permanent)?;
         let (versions, scope) = (state.versions(subject, is_permanent), Some(subject.to_owned()));
         let mut changes = if is_permanent { remove(subject, &versions) } else { Vec::new() };
-        changes.push(Change::DeleteSubject(subject.into(), Some(last).filter(|_| !is_permanent)));
+        changes.push(Change::DeleteSubject(subject.into(), (!is_permanent).then_some(last)));
         if state.configs.contains_key(&scope) {
             changes.push(Change::Config(scope.clone(), None));
         }

@@ -101,8 +101,7 @@ fn parse_with(path: &Path, bytes: &[u8], node_dir: Option<&Path>, environment: &
         };
         let failure = Failure::new(format!("{source}: {error}"));
         // A file with this key is likely to be Kafka's, and so is its directory.
-        let data_dir =
-            Some(properties::data_dir(&pairs)).filter(|_| error.key == "controller.quorum.bootstrap.servers");
+        let data_dir = (error.key == "controller.quorum.bootstrap.servers").then_some(properties::data_dir(&pairs));
         match data_dir.and_then(|dir| preflight::check_without_config(&dir, path).err()) {
             Some(also) => failure.next(format!("Correct the file first. In addition, {also}")),
             None => failure.next("Correct the value and start again."),

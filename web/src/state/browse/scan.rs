@@ -264,7 +264,7 @@ async fn read(request: Rc<ReadRecords>, delay_ms: u32, shared: Shared) {
 }
 
 async fn follow(shared: Shared) {
-    for round in 0.. {
+    for round in 0..usize::MAX {
         rest(TAIL_MS).await;
         settle(&shared, round).await;
         let listing = shared.get();

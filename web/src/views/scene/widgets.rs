@@ -84,7 +84,7 @@ fn tiles(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rec
     let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
         let id = RecordId { partition: partition.clone(), offset: record.offset, epoch: record.epoch };
         let chip = Chip { is_lit: chip.is_lit || cx.picked == Some(&id), ..chip };
-        let id = Some(id).filter(|_| can_inspect);
+        let id = can_inspect.then_some(id);
         html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} {rect} {id} is_tab_stop={last == Some(record.offset)} /> }
     };
     html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }

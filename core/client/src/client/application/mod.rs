@@ -242,7 +242,7 @@ impl Application {
             (State::Polling, _) if self.closing => None,
             (State::Polling, Source::Table(_)) => Some(self.read_at_ms),
             (State::Polling, Source::Queue(_)) => {
-                Some(self.read_at_ms).filter(|_| !self.links[ExternalKind::QueueBroker as usize].is_subscribed)
+                (!self.links[ExternalKind::QueueBroker as usize].is_subscribed).then_some(self.read_at_ms)
             }
             (State::Polling, _) => self.paused_until.values().map(|timer| timer.at.as_ms()).min(),
             _ => None,

@@ -66,7 +66,7 @@ fn pings_are_answered_after_two_latencies() {
     assert_eq!(sent[0].at, Time::from_ms(2000));
     let took = sent[2].at.0 - sent[0].at.0;
     assert!((4000..4500).contains(&took), "{took} us, one latency of 4 ms and a jitter below 0.5 ms");
-    assert_eq!(sent[2].cause, Some(sent[0].id).filter(|_| sent[2].node == NodeId(2)).or(Some(sent[1].id)));
+    assert_eq!(sent[2].cause, (sent[2].node == NodeId(2)).then_some(sent[0].id).or(Some(sent[1].id)));
 }
 
 #[test]

@@ -63,7 +63,7 @@ impl Context<'_> {
 
         let is_drawn = outline.logs.iter().any(|(partition, _)| partition.topic == target);
         let is_own = target == outline.writer || is_drawn && option("producer").is_none_or(|it| it == outline.writer);
-        Some(record(option("key").map(String::from), option("value")?)).filter(|_| is_own)
+        is_own.then_some(record(option("key").map(String::from), option("value")?))
     }
 
     /// Returns the records that `reader` has received: all of the only log, or those of the step from several logs.

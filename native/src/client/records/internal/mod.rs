@@ -86,7 +86,7 @@ impl Internal {
             (Self::ConsumerOffsets, 0) => 1,
             (_, code) => code,
         };
-        let mut pairs = self.schemas().iter().flat_map(|schemas| schemas.chunks_exact(2));
+        let mut pairs = self.schemas().iter().flat_map(|schemas| schemas.as_chunks::<2>().0);
         let Some(&[key, value]) = pairs.find(|pair| pair[0].api_key == Some(code)) else {
             return Err(format!("record type {code} is unknown"));
         };
