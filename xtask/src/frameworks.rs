@@ -51,8 +51,7 @@ pub(crate) fn frameworks(args: &[String]) -> Result<()> {
     }
     let mut differences = Vec::new();
     for name in known.iter().filter(|name| selected.is_empty() || selected.contains(name)) {
-        let version = if name == MIRROR.0 { peer::CONNECTORS_VERSION } else { peer::VERSION };
-        print_status(&format!("running the {name} cases on Apache Kafka {version}"));
+        print_status(&format!("running the {name} cases on Apache Kafka {}", peer::VERSION));
         let file = format!("{CASES}/{name}.txt");
         let (recorded, actual) = (sh.read_file(&file)?, run(&sh, name)?);
         if flags.is_empty() {

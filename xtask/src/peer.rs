@@ -14,10 +14,6 @@ use crate::tools::{print_status, which};
 /// The reference release. Tests outside this crate read the same file.
 pub const VERSION: &str = include_str!("../kafka-version.txt").trim_ascii();
 
-/// The release of MirrorMaker 2 and the file connectors, which is the latest whose jars could be fetched. They use
-/// internal classes, so they run only on a Connect worker of their own release.
-pub const CONNECTORS_VERSION: &str = "4.3.1";
-
 /// Returns the directory of Kafka's jars, fetching them with Maven if needed. Without Java or Maven, prints the reason
 /// and returns `None`.
 pub fn jars() -> Result<Option<PathBuf>> {
@@ -26,7 +22,7 @@ pub fn jars() -> Result<Option<PathBuf>> {
 
 /// Like [`jars`], for a Connect worker with MirrorMaker 2 and the file connectors.
 pub fn connector_jars() -> Result<Option<PathBuf>> {
-    fetch("connectors", CONNECTORS_VERSION, &["connect-runtime", "connect-mirror", "connect-file"])
+    fetch("connectors", VERSION, &["connect-runtime", "connect-mirror", "connect-file"])
 }
 
 /// Like [`jars`], for a broker with `LocalTieredStorage`, the remote storage plug-in of Kafka's own tests.
@@ -52,7 +48,7 @@ pub fn fetch(name: &str, version: &str, artifacts: &[&str]) -> Result<Option<Pat
 pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Option<PathBuf>> {
     let libs = crate::root().join(directory);
     if which("java").is_none() {
-        print_status("not found: java. Comparisons with Apache Kafka are skipped; install a JDK 17 or newer.");
+        print_status("not found: java. Comparisons with Apache Kafka are skipped; install a JDK 25 or newer.");
         return Ok(None);
     }
     std::fs::create_dir_all(&libs)?;
@@ -273,13 +269,12 @@ mod tests {
         let mut checked = 0;
         for pom in files.iter().filter(|file| file.to_string_lossy().ends_with("pom.xml")) {
             let text = sh.read_file(pom).unwrap();
-            let expected = if text.contains(">connect-file<") { CONNECTORS_VERSION } else { VERSION };
             for dependency in text.split("<groupId>org.apache.kafka</groupId>").skip(1) {
                 let dependency = dependency.split("</dependency>").next().unwrap();
                 let is_managed = !dependency.contains("<version>");
                 assert!(
-                    is_managed || dependency.contains(&format!(">{expected}<")),
-                    "{} does not use {expected}",
+                    is_managed || dependency.contains(&format!(">{VERSION}<")),
+                    "{} does not use {VERSION}",
                     pom.display()
                 );
                 checked += 1;

@@ -9,9 +9,7 @@
 //!
 //! 1. Before you change the engine, keep recordings of the current build in `native/tests/kept`, as its README
 //!    describes.
-//! 2. Raise `xtask/kafka-version.txt`, and the version in each `pom.xml` that `cargo test -p xtask` then names. Raise
-//!    `CONNECTORS_VERSION` in `xtask/src/peer.rs` and the Connect example too, if Maven has that release's
-//!    `connect-file` and `connect-mirror`.
+//! 2. Raise `xtask/kafka-version.txt`, and the version in each `pom.xml` that `cargo test -p xtask` then names.
 //! 3. Run `cargo xtask schemas --renew`, which regenerates the keys and client defaults, and lists the messages that
 //!    differ. Describe new keys in `core/protocol/src/config/docs.txt`. Add the APIs and versions, the error codes
 //!    (also in `xtask/conformance/src/compare/errors.rs`), and the feature levels in `core/protocol/src/features.rs` and

@@ -83,7 +83,6 @@ impl Kafka {
         reference.extend(worker.iter().filter(|jar| jar.to_string_lossy().contains("/connect-mirror-")).cloned());
         fs::create_dir(home.join("bin")).unwrap();
         for (name, class) in SCRIPTS {
-            // The connectors may be of an older release, and then need that release's worker.
             let class_path = env::join_paths(if name.starts_with("connect-") { &worker } else { &reference }).unwrap();
             let java = format!("java -Xmx512m -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp '{}'", class_path.display());
             // As in the distribution's `tools-log4j2.yaml`.
