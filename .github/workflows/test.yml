@@ -21,7 +21,7 @@ jobs:
     timeout-minutes: 180
     # xtask installs Debian's packages, and only as root. Ubuntu has Chromium and Firefox only as snaps.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests create namespaces, and wait for killed processes to be reaped. The browsers need shared memory.
       options: --privileged --init --shm-size 2g
     steps:
@@ -35,11 +35,11 @@ jobs:
       # Debian's Go and Node.js are too old, and it has neither geckodriver nor Trunk.
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 20
+          node-version: 26
           package-manager-cache: false
       - run: cargo install --locked --debug geckodriver@0.37.1 trunk@0.21.14
       # Firefox does not start as root in another user's home directory.

@@ -11,7 +11,7 @@
 #   usable     from the kill until a client has created a topic
 #
 # RUNS (default 3) repeats each measurement on a new cluster. KAFKA_LIBS names a directory with the broker's jars; without
-# it, Maven fetches them. Needs a JDK 17 or newer, 4 GiB of memory and an otherwise idle machine.
+# it, Maven fetches them. Needs a JDK 25 or newer, 4 GiB of memory and an otherwise idle machine.
 set -euo pipefail
 
 version=3.9.1

@@ -191,7 +191,7 @@ pub fn rust(program: &str) -> Result<Program> {
     cmd!(sh, "cargo build --quiet --locked --manifest-path {manifest} --target-dir {target}")
         .quiet()
         .run()
-        .context("the Rust peers need rustc 1.95 or newer and a C compiler")?;
+        .context("the Rust peers need rustc 1.100 or newer and a C compiler")?;
     Ok(Program { path, args: Vec::new() })
 }
 

@@ -58,7 +58,7 @@ use crate::{
     tools::{print_status, which},
 };
 
-const SPRING_KAFKA_VERSION: &str = "4.2.0";
+const SPRING_KAFKA_VERSION: &str = "4.2.1";
 
 /// The directory of the remedies in `lessons`, with which their snippets' names begin.
 const REMEDIES: &str = "errors/";
@@ -95,7 +95,7 @@ pub fn check(binary: &Path) -> Result<bool> {
 
 fn check_selected(binary: &Path, only_remedies: bool) -> Result<bool> {
     if which("javac").is_none() {
-        print_status("skipped: compiling the lessons' Java needs javac. Install a JDK 17 or newer.");
+        print_status("skipped: compiling the lessons' Java needs javac. Install a JDK 25 or newer.");
         return Ok(false);
     }
     let Some(jars) = jars()? else { return Ok(false) };

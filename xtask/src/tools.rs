@@ -20,8 +20,8 @@ pub const KAFKA_JARS: &str = "Kafka's jars";
 pub(crate) const QUICK_ALLOCATOR: (&str, &str) =
     ("GLIBC_TUNABLES", "glibc.malloc.tcache_count=10000:glibc.malloc.mxfast=0:glibc.malloc.hugetlb=1");
 
-const AXE_VERSION: &str = "4.14.1";
-const ACTIONLINT: &str = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7";
+const AXE_VERSION: &str = "4.14.2";
+const ACTIONLINT: &str = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.12";
 
 /// The programs that tests use, each with its Debian package.
 const PROGRAMS: [(&str, &str); 13] = [

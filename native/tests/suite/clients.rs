@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The version of the Python Kafka client. It is pinned, so that a new client release cannot break these tests.
-const CONFLUENT_KAFKA: &str = "2.16.1";
+const CONFLUENT_KAFKA: &str = "2.16.2";
 
 /// Returns a Python interpreter that has `confluent-kafka` with pip's `extras`, such as `[avro]`, or reports a skip. On
 /// first use, creates the virtual environment `name` for it in Cargo's target directory.

@@ -1,8 +1,7 @@
 // @platformatic/kafka. See ../README.md.
 import { readFileSync } from "node:fs";
-import zlib from "node:zlib";
 import { Admin, Consumer, Producer } from "@platformatic/kafka";
-import { Lacks, serve, text } from "./serve.mjs";
+import { serve, text } from "./serve.mjs";
 
 const manifest = new URL("node_modules/@platformatic/kafka/package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(manifest));
@@ -54,7 +53,6 @@ serve("@platformatic/kafka", version, {
       return { partitions: created.partitions };
     }),
   write: ({ topic, records, idempotence, codec, acks }) => {
-    if (codec === "zstd" && !zlib.zstdCompressSync) throw new Lacks("uses Node's own zstd, which Node 20 has not");
     return using(new Producer({ ...base, autocreateTopics: true }), async (producer) => {
       const messages = records.map(({ key, value, headers, timestamp }) => ({
         topic,

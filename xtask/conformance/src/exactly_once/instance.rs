@@ -19,7 +19,7 @@ pub struct Java {
 impl Java {
     pub fn prepare() -> Result<Self> {
         let libs = peer::jars()?.context("this needs Java and Kafka's jars")?;
-        ensure!(which("javac").is_some(), "not found: javac; install a JDK 17 or newer");
+        ensure!(which("javac").is_some(), "not found: javac; install a JDK 25 or newer");
         let folder = xtask::target().join("exactly-once");
         let classes = folder.join("classes");
         fs::create_dir_all(&classes)?;
