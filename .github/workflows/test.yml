@@ -32,7 +32,7 @@ jobs:
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
-      # Debian's Go and Node.js are too old, and it has neither geckodriver nor Trunk.
+      # Debian's Go, Node.js, Java and Python are too old, and it has neither geckodriver nor Trunk.
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version: "1.27"
@@ -41,6 +41,16 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
+      - uses: actions/setup-java@d1374f8ac74474200d16ef8ecee22c7ae7a51880 # v6.3.0
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Install Python with uv, because actions/setup-python has no builds for Debian
+        run: |
+          apt-get update -q
+          apt-get install -qy pipx
+          pipx run uv python install --default 3.15
+          echo "$HOME/.local/bin" >>"$GITHUB_PATH"
       - run: cargo install --locked --debug geckodriver@0.37.1 trunk@0.21.14
       # Firefox does not start as root in another user's home directory.
       - run: HOME=/root .ci/run
