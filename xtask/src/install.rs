@@ -132,7 +132,7 @@ pub fn node(folder: &str, script: &str) -> Result<Program> {
     let home = place().join(folder);
     let lock = home.join("package-lock.json");
     let confluent = folder == "confluent-js";
-    let takes = if confluent { "it is built from its source: 6 minutes of CPU time" } else { "about 2 minutes" };
+    let takes = if confluent { "it is built from its source: 6 minutes of CPU time" } else { "seconds" };
     once(folder, takes, &[&lock], || {
         if confluent {
             // Link against the system libraries, because the bundled ones would be downloaded from elsewhere.
@@ -142,12 +142,9 @@ pub fn node(folder: &str, script: &str) -> Result<Program> {
             }
         }
         let _in = sh.push_dir(&home);
-        let mut npm = cmd!(sh, "npm ci --silent --no-audit --no-fund")
-            // Some addons predate C++17, which the Node 20 headers require.
-            .env("CXXFLAGS", "-std=c++17");
+        let mut npm = cmd!(sh, "npm ci --silent --no-audit --no-fund");
         if confluent {
             npm = npm
-                .env("CXXFLAGS", "")
                 .env("CKJS_LINKING", "dynamic")
                 .env("npm_config_build_from_source", "@confluentinc/kafka-javascript");
         }

@@ -1,16 +1,18 @@
 // KafkaJS. See ../README.md.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import zstd from "@kafkajs/zstd";
+import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import kafkajs from "kafkajs";
-import LZ4 from "kafkajs-lz4";
 import Snappy from "kafkajs-snappy";
+import lz4 from "lz4-napi";
 import { serve, text } from "./serve.mjs";
 
 const { CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = kafkajs;
 CompressionCodecs[CompressionTypes.Snappy] = Snappy;
-CompressionCodecs[CompressionTypes.LZ4] = new LZ4().codec;
-CompressionCodecs[CompressionTypes.ZSTD] = zstd();
+// KafkaJS brings neither codec, and the package @kafkajs/zstd does not compile for Node.js 26.
+const codecOf = (compress, decompress) => () => ({ compress: (encoder) => compress(encoder.buffer), decompress });
+CompressionCodecs[CompressionTypes.LZ4] = codecOf(lz4.compressFrame, lz4.decompressFrame);
+CompressionCodecs[CompressionTypes.ZSTD] = codecOf(zstdCompressSync, zstdDecompressSync);
 const CODECS = { gzip: "GZIP", snappy: "Snappy", lz4: "LZ4", zstd: "ZSTD" };
 
 const { version } = createRequire(import.meta.url)("kafkajs/package.json");
