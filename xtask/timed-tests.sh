@@ -6,7 +6,7 @@ if [ "${CARGO_PKG_NAME-}" = "${LAB_LEFT_OUT_PACKAGE-none}" ]; then
 fi
 # A documentation test is a plain program.
 case $1 in
-  */deps/*) ;;
+  */build/*/out/*) ;;
   *) exec "$@" ;;
 esac
 # The option is unstable. If this variable were set for Cargo too, it would compile everything again.
