@@ -73,30 +73,9 @@ fn every_version_of_every_message_round_trips_and_agrees_with_the_kafka_protocol
         };
     }
     for_each_message!(visit);
-    // The crate has Kafka 4.1's schemas, so these versions are only round-tripped through our own codec. `cargo xtask
-    // schemas` compares them with Kafka's message definitions.
-    let expected = [
-        ("ListOffsetsRequest", 11),
-        ("ListOffsetsResponse", 11),
-        ("OffsetCommitRequest", 10),
-        ("OffsetFetchRequest", 10),
-        ("ApiVersionsRequest", 5),
-        ("ApiVersionsResponse", 5),
-        ("InitProducerIdRequest", 6),
-        ("WriteTxnMarkersRequest", 2),
-        ("WriteTxnMarkersResponse", 2),
-        ("TxnOffsetCommitRequest", 6),
-        ("TxnOffsetCommitResponse", 6),
-        ("DeleteGroupsRequest", 3),
-        ("DeleteGroupsResponse", 3),
-        ("BrokerHeartbeatRequest", 2),
-        ("BrokerHeartbeatResponse", 2),
-        ("DescribeLogDirsRequest", 5),
-        ("DescribeLogDirsResponse", 5),
-        ("AddRaftVoterRequest", 1),
-        ("AddRaftVoterResponse", 1),
-    ];
-    assert_eq!(missing, expected);
+    // The crate lacks this version, so it is only round-tripped through our own codec. `cargo xtask schemas` compares it
+    // with Kafka's message definition.
+    assert_eq!(missing, [("InitProducerIdRequest", 6)]);
 }
 
 #[test]
