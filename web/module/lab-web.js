@@ -1,36 +1,40 @@
 function __wbg_get_imports() {
     const import0 = {
         __proto__: null,
-        __wbg___wbindgen_debug_string_f249a2a76caa9a55: function(arg0, arg1) {
+        __wbg___wbindgen_debug_string_ad5ded44070a42e5: function(arg0, arg1) {
             const ret = debugString(arg1);
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg___wbindgen_is_falsy_d864b623500ae65d: function(arg0) {
+        __wbg___wbindgen_is_falsy_8e3832844fa525cc: function(arg0) {
             const ret = !arg0;
             return ret;
         },
-        __wbg___wbindgen_is_function_741ff2bb612836f5: function(arg0) {
+        __wbg___wbindgen_is_function_93e4d34929e77742: function(arg0) {
             const ret = typeof(arg0) === 'function';
             return ret;
         },
-        __wbg___wbindgen_is_undefined_be5b34249ff1fc15: function(arg0) {
+        __wbg___wbindgen_is_null_fd4dbb75614cd67b: function(arg0) {
+            const ret = arg0 === null;
+            return ret;
+        },
+        __wbg___wbindgen_is_undefined_0f0b54445780118d: function(arg0) {
             const ret = arg0 === undefined;
             return ret;
         },
-        __wbg___wbindgen_jsval_eq_38d7bfbe4cc84039: function(arg0, arg1) {
+        __wbg___wbindgen_jsval_eq_67eb25cbb781e9ab: function(arg0, arg1) {
             const ret = arg0 === arg1;
             return ret;
         },
-        __wbg___wbindgen_number_get_934b640d0889af78: function(arg0, arg1) {
+        __wbg___wbindgen_number_get_07fa39051e7de697: function(arg0, arg1) {
             const obj = arg1;
             const ret = typeof(obj) === 'number' ? obj : undefined;
             getDataViewMemory0().setFloat64((arg0 >>> 0) + 8 * 1, isLikeNone(ret) ? 0 : ret, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, !isLikeNone(ret), true);
         },
-        __wbg___wbindgen_string_get_7ce8eee7fd327545: function(arg0, arg1) {
+        __wbg___wbindgen_string_get_034cf9622094c65b: function(arg0, arg1) {
             const obj = arg1;
             const ret = typeof(obj) === 'string' ? obj : undefined;
             var ptr1 = isLikeNone(ret) ? 0 : passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
@@ -38,61 +42,65 @@ function __wbg_get_imports() {
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg___wbindgen_throw_4c88d8bf264fd984: function(arg0, arg1) {
+        __wbg___wbindgen_throw_5fdf39e2e70b75b3: function(arg0, arg1) {
             throw new Error(getStringFromWasm0(arg0, arg1));
         },
-        __wbg__wbg_cb_unref_09736879a3f67559: function(arg0) {
+        __wbg__wbg_cb_unref_ab6f575739c988e0: function(arg0) {
             arg0._wbg_cb_unref();
         },
-        __wbg_activeElement_6c30fe7fda33ef51: function(arg0) {
+        __wbg_activeElement_b8961cfe0ed384bd: function(arg0) {
             const ret = arg0.activeElement;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_addEventListener_f2d27251d333a631: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
+        __wbg_addEventListener_56b4636eeb761a03: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
             arg0.addEventListener(getStringFromWasm0(arg1, arg2), arg3, arg4);
         }, arguments); },
-        __wbg_altKey_423da1d67b588078: function(arg0) {
+        __wbg_altKey_96f40cb90706f1d2: function(arg0) {
             const ret = arg0.altKey;
             return ret;
         },
-        __wbg_append_f59276caeca64f04: function() { return handleError(function (arg0, arg1) {
+        __wbg_appendChild_fb3ba2adab204ee4: function() { return handleError(function (arg0, arg1) {
+            const ret = arg0.appendChild(arg1);
+            return ret;
+        }, arguments); },
+        __wbg_append_9391ef0dd1ea671d: function() { return handleError(function (arg0, arg1) {
             arg0.append(arg1);
         }, arguments); },
-        __wbg_apply_bfe2b07b146427e2: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_apply_70de9dd22cd1d6e0: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.apply(arg1, arg2);
             return ret;
         }, arguments); },
-        __wbg_arrayBuffer_5abbcb61bd48f427: function(arg0) {
+        __wbg_arrayBuffer_e1b5f26dc8b8bd92: function(arg0) {
             const ret = arg0.arrayBuffer();
             return ret;
         },
-        __wbg_atob_d92cafbee32add8e: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_atob_099dc2113511b88c: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = arg1.atob(getStringFromWasm0(arg2, arg3));
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_blur_c2856e0bcfec2cc0: function() { return handleError(function (arg0) {
+        __wbg_blur_28c4f90255651577: function() { return handleError(function (arg0) {
             arg0.blur();
         }, arguments); },
-        __wbg_body_5f971cbc6950ca4f: function(arg0) {
+        __wbg_body_e6037ae69d53bc0d: function(arg0) {
             const ret = arg0.body;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_bottom_fd840749aac1de6e: function(arg0) {
+        __wbg_bottom_51a668684f8ee2be: function(arg0) {
             const ret = arg0.bottom;
             return ret;
         },
-        __wbg_bubbles_d16d240e1d91bfa3: function(arg0) {
+        __wbg_bubbles_f4c9474e8db46a64: function(arg0) {
             const ret = arg0.bubbles;
             return ret;
         },
-        __wbg_button_653210370515dd71: function(arg0) {
+        __wbg_button_eeb26cc2456eb554: function(arg0) {
             const ret = arg0.button;
             return ret;
         },
-        __wbg_buttons_6c3569a451cd3176: function(arg0) {
+        __wbg_buttons_8ddc96c5dee48aa9: function(arg0) {
             const ret = arg0.buttons;
             return ret;
         },
@@ -100,27 +108,23 @@ function __wbg_get_imports() {
             const ret = arg0.__yew_subtree_cache_key;
             return isLikeNone(ret) ? Number.MAX_SAFE_INTEGER : (ret) >>> 0;
         },
-        __wbg_call_a410eb4b59ed5965: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_call_7d3ce3f94da3e920: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.call(arg1, arg2);
             return ret;
         }, arguments); },
-        __wbg_cancelAnimationFrame_c0d19c5f7cfd7aae: function() { return handleError(function (arg0, arg1) {
+        __wbg_cancelAnimationFrame_f7a152392be9f895: function() { return handleError(function (arg0, arg1) {
             arg0.cancelAnimationFrame(arg1);
         }, arguments); },
-        __wbg_cancelBubble_1164dd588f0c3481: function(arg0) {
+        __wbg_cancelBubble_44ea42d2df4e6c31: function(arg0) {
             const ret = arg0.cancelBubble;
             return ret;
         },
-        __wbg_checked_3f95ede4ece3a2c2: function(arg0) {
+        __wbg_checked_715c0a6bc7e58c79: function(arg0) {
             const ret = arg0.checked;
             return ret;
         },
-        __wbg_childNodes_4a28c927bffc821b: function(arg0) {
+        __wbg_childNodes_988da45a659004ab: function(arg0) {
             const ret = arg0.childNodes;
-            return ret;
-        },
-        __wbg_classList_97e966c261669b85: function(arg0) {
-            const ret = arg0.classList;
             return ret;
         },
         __wbg_clearInterval_16e8cbbce92291d0: function(arg0) {
@@ -131,119 +135,123 @@ function __wbg_get_imports() {
             const ret = clearTimeout(arg0);
             return ret;
         },
-        __wbg_click_c6eff13daacf9806: function(arg0) {
+        __wbg_click_b63d30f6f823b30b: function(arg0) {
             arg0.click();
         },
-        __wbg_clientHeight_b40e8971aed9fa2b: function(arg0) {
+        __wbg_clientHeight_78b4959c6a6278c3: function(arg0) {
             const ret = arg0.clientHeight;
             return ret;
         },
-        __wbg_clientWidth_269ea87f17b863bf: function(arg0) {
+        __wbg_clientWidth_7394fbb55d89722a: function(arg0) {
             const ret = arg0.clientWidth;
             return ret;
         },
-        __wbg_clientX_7207eed549b03753: function(arg0) {
+        __wbg_clientX_ccdedc2acc50019a: function(arg0) {
             const ret = arg0.clientX;
             return ret;
         },
-        __wbg_clientY_3371139730cd6f74: function(arg0) {
+        __wbg_clientY_6d54961fa68b927e: function(arg0) {
             const ret = arg0.clientY;
             return ret;
         },
-        __wbg_clipboard_047ad3d952a13066: function(arg0) {
+        __wbg_clipboard_8de03f8d7ab59ce9: function(arg0) {
             const ret = arg0.clipboard;
             return ret;
         },
-        __wbg_cloneNode_36b90700fd8dbbb0: function() { return handleError(function (arg0) {
+        __wbg_cloneNode_222888ba7a9b8336: function() { return handleError(function (arg0, arg1) {
+            const ret = arg0.cloneNode(arg1 !== 0);
+            return ret;
+        }, arguments); },
+        __wbg_cloneNode_e6ba584e9d8e3d53: function() { return handleError(function (arg0) {
             const ret = arg0.cloneNode();
             return ret;
         }, arguments); },
-        __wbg_close_5ee9c5fe4e8754a4: function() { return handleError(function (arg0) {
+        __wbg_close_d05def0a38bd6dc7: function() { return handleError(function (arg0) {
             arg0.close();
         }, arguments); },
-        __wbg_closest_39824b16065066bc: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_closest_c904d4a7e4a52a01: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.closest(getStringFromWasm0(arg1, arg2));
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_compareDocumentPosition_3d18385277202b3c: function(arg0, arg1) {
+        __wbg_compareDocumentPosition_8c442e6fd5c5c4f3: function(arg0, arg1) {
             const ret = arg0.compareDocumentPosition(arg1);
             return ret;
         },
-        __wbg_composedPath_99300fc960717ac7: function(arg0) {
+        __wbg_composedPath_eeadb97620f612c0: function(arg0) {
             const ret = arg0.composedPath();
             return ret;
         },
-        __wbg_construct_8670bb4c2b062969: function() { return handleError(function (arg0, arg1) {
+        __wbg_construct_1cd8c248a65f2f3c: function() { return handleError(function (arg0, arg1) {
             const ret = Reflect.construct(arg0, arg1);
             return ret;
         }, arguments); },
-        __wbg_contains_743aa7c94499c269: function(arg0, arg1) {
+        __wbg_contains_b35e1c9be050db7c: function(arg0, arg1) {
             const ret = arg0.contains(arg1);
             return ret;
         },
-        __wbg_contains_e732af46e8cdbd31: function(arg0, arg1, arg2) {
-            const ret = arg0.contains(getStringFromWasm0(arg1, arg2));
-            return ret;
-        },
-        __wbg_createElementNS_2f7464180077e8e4: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
+        __wbg_createElementNS_c1b49e519fc16f9f: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
             const ret = arg0.createElementNS(arg1 === 0 ? undefined : getStringFromWasm0(arg1, arg2), getStringFromWasm0(arg3, arg4));
             return ret;
         }, arguments); },
-        __wbg_createElement_de4a31ed2fb252be: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_createElement_95dac9c58105f023: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.createElement(getStringFromWasm0(arg1, arg2));
             return ret;
         }, arguments); },
-        __wbg_createObjectURL_45693a1454d24dac: function() { return handleError(function (arg0, arg1) {
+        __wbg_createObjectURL_27c3997ca0913632: function() { return handleError(function (arg0, arg1) {
             const ret = URL.createObjectURL(arg1);
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_createTextNode_2b48c3fc75dfcc67: function(arg0, arg1, arg2) {
+        __wbg_createTextNode_09c79e06d51e45aa: function(arg0, arg1, arg2) {
             const ret = arg0.createTextNode(getStringFromWasm0(arg1, arg2));
             return ret;
         },
-        __wbg_ctrlKey_b7978e4cf78dc62b: function(arg0) {
+        __wbg_ctrlKey_bffcce94dac628f3: function(arg0) {
             const ret = arg0.ctrlKey;
             return ret;
         },
-        __wbg_dataTransfer_3f478a3e477952f6: function(arg0) {
+        __wbg_dataTransfer_04afad3f75ff2502: function(arg0) {
             const ret = arg0.dataTransfer;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_data_c7e5e8500f1bca2f: function(arg0) {
+        __wbg_data_36943f61a27ce864: function(arg0) {
             const ret = arg0.data;
             return ret;
         },
-        __wbg_decodeURIComponent_ccd4273738eaf684: function() { return handleError(function (arg0, arg1) {
+        __wbg_decodeURIComponent_b8ed14508ae65cb6: function() { return handleError(function (arg0, arg1) {
             const ret = decodeURIComponent(getStringFromWasm0(arg0, arg1));
             return ret;
         }, arguments); },
-        __wbg_detail_5430271f512678de: function(arg0) {
+        __wbg_defaultPrevented_c2155719149bc3fb: function(arg0) {
+            const ret = arg0.defaultPrevented;
+            return ret;
+        },
+        __wbg_detail_f5359675b781e737: function(arg0) {
             const ret = arg0.detail;
             return ret;
         },
-        __wbg_disconnect_cfb0d06aca1c1b50: function(arg0) {
+        __wbg_disconnect_4bdba5607f0472c1: function(arg0) {
             arg0.disconnect();
         },
-        __wbg_dispatchEvent_a2af00ffae37e129: function() { return handleError(function (arg0, arg1) {
+        __wbg_dispatchEvent_45bb5b2aebdfca5f: function() { return handleError(function (arg0, arg1) {
             const ret = arg0.dispatchEvent(arg1);
             return ret;
         }, arguments); },
-        __wbg_documentElement_5e44e37dd0181a81: function(arg0) {
+        __wbg_documentElement_2bfd186d8e650162: function(arg0) {
             const ret = arg0.documentElement;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_document_3b5c3071b43e97ee: function(arg0) {
+        __wbg_document_40dee5b86b2bf5c8: function(arg0) {
             const ret = arg0.document;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_elementFromPoint_980d6f496a4e8662: function(arg0, arg1, arg2) {
+        __wbg_elementFromPoint_56010fca02032abd: function(arg0, arg1, arg2) {
             const ret = arg0.elementFromPoint(arg1, arg2);
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_encodeURIComponent_e0d7769acee2dcb5: function(arg0, arg1) {
+        __wbg_encodeURIComponent_d1921fdce51f0e8d: function(arg0, arg1) {
             const ret = encodeURIComponent(getStringFromWasm0(arg0, arg1));
             return ret;
         },
@@ -263,187 +271,203 @@ function __wbg_get_imports() {
             wasm.__wbindgen_free(arg0, arg1 * 4, 4);
             console.error(...(v0));
         },
-        __wbg_exitFullscreen_794b11803d43004f: function(arg0) {
+        __wbg_exitFullscreen_22fda5b151db00e4: function(arg0) {
             arg0.exitFullscreen();
         },
-        __wbg_fetch_c30fc2ed77d76a76: function(arg0, arg1, arg2) {
+        __wbg_fetch_f4d4e48faf143ac4: function(arg0, arg1, arg2) {
             const ret = arg0.fetch(getStringFromWasm0(arg1, arg2));
             return ret;
         },
-        __wbg_files_2d8b9138ca028e2c: function(arg0) {
+        __wbg_files_3073c4b8ded5544d: function(arg0) {
             const ret = arg0.files;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_files_d7e65f35a3acc89f: function(arg0) {
+        __wbg_files_d5a8fe7eb50200d9: function(arg0) {
             const ret = arg0.files;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_focus_0a8d513ea5d8338e: function() { return handleError(function (arg0, arg1) {
+        __wbg_firstChild_be312f12d45d238a: function(arg0) {
+            const ret = arg0.firstChild;
+            return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
+        },
+        __wbg_focus_4f7db90d8c3c90f0: function() { return handleError(function (arg0, arg1) {
             arg0.focus(arg1);
         }, arguments); },
-        __wbg_focus_d5e2fdbdb56416f0: function() { return handleError(function (arg0) {
+        __wbg_focus_b46ffde1e40b847c: function() { return handleError(function (arg0) {
             arg0.focus();
         }, arguments); },
-        __wbg_from_eac91875c8a5ffa4: function(arg0) {
+        __wbg_from_f741e2e8467abdf2: function(arg0) {
             const ret = Array.from(arg0);
             return ret;
         },
-        __wbg_fullscreenElement_ecd845ac09ed38dc: function(arg0) {
+        __wbg_fullscreenElement_b9fa17ea0e9da170: function(arg0) {
             const ret = arg0.fullscreenElement;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_fullscreenEnabled_5663ca3448a065b2: function(arg0) {
+        __wbg_fullscreenEnabled_6b088549fa876177: function(arg0) {
             const ret = arg0.fullscreenEnabled;
             return ret;
         },
-        __wbg_getAttribute_c7b80d4010284561: function(arg0, arg1, arg2, arg3) {
+        __wbg_getAttribute_0551f07952d11592: function(arg0, arg1, arg2, arg3) {
             const ret = arg1.getAttribute(getStringFromWasm0(arg2, arg3));
             var ptr1 = isLikeNone(ret) ? 0 : passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             var len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_getBoundingClientRect_329ca748ec918b0c: function(arg0) {
+        __wbg_getBoundingClientRect_543aad7a22953626: function(arg0) {
             const ret = arg0.getBoundingClientRect();
             return ret;
         },
-        __wbg_getComputedStyle_3be93eadae0000a9: function() { return handleError(function (arg0, arg1) {
+        __wbg_getBoundingClientRect_9bc6372a0b30ff97: function(arg0) {
+            const ret = arg0.getBoundingClientRect();
+            return ret;
+        },
+        __wbg_getComputedStyle_8bda3db5a3876ba9: function() { return handleError(function (arg0, arg1) {
             const ret = arg0.getComputedStyle(arg1);
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_getElementById_7ee213db584f37b0: function(arg0, arg1, arg2) {
+        __wbg_getElementById_460fb5d0e73f5ed8: function(arg0, arg1, arg2) {
             const ret = arg0.getElementById(getStringFromWasm0(arg1, arg2));
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_getEntriesByType_fbdcdc404c6ce8e1: function(arg0, arg1, arg2) {
+        __wbg_getEntriesByType_23fe8f5b95a13dcd: function(arg0, arg1, arg2) {
             const ret = arg0.getEntriesByType(getStringFromWasm0(arg1, arg2));
             return ret;
         },
-        __wbg_getItem_49556a3e59cfb688: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_getItem_5c26a77615e2b14c: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = arg1.getItem(getStringFromWasm0(arg2, arg3));
             var ptr1 = isLikeNone(ret) ? 0 : passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             var len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_getPropertyValue_c0aae8b8341401f1: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_getPointAtLength_c24975eeccd80c75: function(arg0, arg1) {
+            const ret = arg0.getPointAtLength(arg1);
+            return ret;
+        },
+        __wbg_getPropertyValue_eec58ec263209b7f: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = arg1.getPropertyValue(getStringFromWasm0(arg2, arg3));
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_getSelection_ebbf228892c36d69: function() { return handleError(function (arg0) {
+        __wbg_getScreenCTM_3dd734f83dc40c3b: function(arg0) {
+            const ret = arg0.getScreenCTM();
+            return ret;
+        },
+        __wbg_getSelection_c6052cd61b2ac075: function() { return handleError(function (arg0) {
             const ret = arg0.getSelection();
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_getTime_edc91481cbc4cd78: function(arg0) {
+        __wbg_getTime_a6d88d2d45e8718e: function(arg0) {
             const ret = arg0.getTime();
             return ret;
         },
-        __wbg_getTimezoneOffset_87127d92c2c117e9: function(arg0) {
+        __wbg_getTimezoneOffset_0b2878da35e86113: function(arg0) {
             const ret = arg0.getTimezoneOffset();
             return ret;
         },
-        __wbg_get_0c55869fe53c7d14: function(arg0, arg1) {
-            const ret = arg0[arg1 >>> 0];
-            return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
+        __wbg_getTotalLength_adde84b8323a96ab: function(arg0) {
+            const ret = arg0.getTotalLength();
+            return ret;
         },
-        __wbg_get_2080c49015e35254: function() { return handleError(function (arg0, arg1) {
+        __wbg_get_3cff25fa59904b7a: function(arg0, arg1) {
+            const ret = arg0[arg1 >>> 0];
+            return ret;
+        },
+        __wbg_get_ce7b8250a72cbec9: function() { return handleError(function (arg0, arg1) {
             const ret = Reflect.get(arg0, arg1);
             return ret;
         }, arguments); },
-        __wbg_get_d7176cfb76d71114: function(arg0, arg1) {
+        __wbg_get_unchecked_c433d9bd21adda30: function(arg0, arg1) {
             const ret = arg0[arg1 >>> 0];
             return ret;
         },
-        __wbg_get_unchecked_e6325ad374eff861: function(arg0, arg1) {
-            const ret = arg0[arg1 >>> 0];
-            return ret;
-        },
-        __wbg_hasAttribute_3f271bd99815d507: function(arg0, arg1, arg2) {
+        __wbg_hasAttribute_b64fe770475e6808: function(arg0, arg1, arg2) {
             const ret = arg0.hasAttribute(getStringFromWasm0(arg1, arg2));
             return ret;
         },
-        __wbg_hasFocus_885aa7b7cb2eb167: function() { return handleError(function (arg0) {
+        __wbg_hasFocus_accf2fc7c6572a1f: function() { return handleError(function (arg0) {
             const ret = arg0.hasFocus();
             return ret;
         }, arguments); },
-        __wbg_hash_20c2dd23244d8e75: function() { return handleError(function (arg0, arg1) {
+        __wbg_hash_12fe9b2d0f75aaff: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.hash;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_height_ce5f2b5901ba05ab: function(arg0) {
+        __wbg_height_d11b447685e54e7c: function(arg0) {
             const ret = arg0.height;
             return ret;
         },
-        __wbg_hidden_34dfd3711ef53b31: function(arg0) {
+        __wbg_hidden_342b8896243cdab3: function(arg0) {
             const ret = arg0.hidden;
             return ret;
         },
-        __wbg_history_7236bed7324e63c0: function() { return handleError(function (arg0) {
+        __wbg_history_da4ced870173a28e: function() { return handleError(function (arg0) {
             const ret = arg0.history;
             return ret;
         }, arguments); },
-        __wbg_host_0832e2670dc79e53: function() { return handleError(function (arg0, arg1) {
+        __wbg_host_639f6fcb0973ee45: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.host;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_host_64d73c152c626ec8: function(arg0) {
+        __wbg_host_e591161c52313678: function(arg0) {
             const ret = arg0.host;
             return ret;
         },
-        __wbg_hostname_e42e6cb425d7924e: function() { return handleError(function (arg0, arg1) {
+        __wbg_hostname_c3ec9b1a9f5d3ab8: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.hostname;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_href_436d1661275da591: function(arg0, arg1) {
+        __wbg_href_de0f681f487aec26: function(arg0, arg1) {
             const ret = arg1.href;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_href_a0128fb7c568d8e5: function() { return handleError(function (arg0, arg1) {
+        __wbg_href_fbbf707469858937: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.href;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_includes_40dae55ee37516e5: function(arg0, arg1, arg2) {
+        __wbg_includes_3cf8d3c3547d8829: function(arg0, arg1, arg2) {
             const ret = arg0.includes(arg1, arg2);
             return ret;
         },
-        __wbg_innerHTML_5596b7e9bb4c4532: function(arg0, arg1) {
+        __wbg_innerHTML_55a4bf6cc105c1c7: function(arg0, arg1) {
             const ret = arg1.innerHTML;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_innerHeight_63bad5524492f70a: function() { return handleError(function (arg0) {
+        __wbg_innerHeight_d0f63436fc1f7f39: function() { return handleError(function (arg0) {
             const ret = arg0.innerHeight;
             return ret;
         }, arguments); },
-        __wbg_innerWidth_3bc249efddc56481: function() { return handleError(function (arg0) {
+        __wbg_innerWidth_98a4f0592e3011eb: function() { return handleError(function (arg0) {
             const ret = arg0.innerWidth;
             return ret;
         }, arguments); },
-        __wbg_insertBefore_10ab0c19b463c12b: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_insertBefore_048bd00e48090162: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.insertBefore(arg1, arg2);
             return ret;
         }, arguments); },
-        __wbg_instanceof_DedicatedWorkerGlobalScope_3f1bee35601e7e7b: function(arg0) {
+        __wbg_instanceof_DedicatedWorkerGlobalScope_cd09a8e9607f49df: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof DedicatedWorkerGlobalScope;
@@ -453,7 +477,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_DragEvent_6f36525d948c6b32: function(arg0) {
+        __wbg_instanceof_DragEvent_e9b839b800d14035: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof DragEvent;
@@ -463,7 +487,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_Element_05dbb22ded594343: function(arg0) {
+        __wbg_instanceof_Element_dc990532886f0a84: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof Element;
@@ -473,7 +497,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_Error_74e3cca0c4a69161: function(arg0) {
+        __wbg_instanceof_Error_68cb8afd56594d3a: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof Error;
@@ -483,7 +507,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_HtmlElement_ea32ea7121e0a496: function(arg0) {
+        __wbg_instanceof_HtmlElement_8fa26947cc32b7c2: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof HTMLElement;
@@ -493,7 +517,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_HtmlInputElement_28751c98d77a5a65: function(arg0) {
+        __wbg_instanceof_HtmlInputElement_dc1ca20dc4218497: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof HTMLInputElement;
@@ -503,7 +527,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_HtmlTextAreaElement_37c6efee878106d5: function(arg0) {
+        __wbg_instanceof_HtmlTextAreaElement_69d13856143f3790: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof HTMLTextAreaElement;
@@ -513,7 +537,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_KeyboardEvent_c9280788b471ab5f: function(arg0) {
+        __wbg_instanceof_KeyboardEvent_d81025370be9b6ee: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof KeyboardEvent;
@@ -523,7 +547,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_MessageEvent_7f71d71db210f737: function(arg0) {
+        __wbg_instanceof_MessageEvent_11d573f892149df0: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof MessageEvent;
@@ -533,7 +557,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_Node_01bbf5179851b46b: function(arg0) {
+        __wbg_instanceof_Node_836a4e065bf2acc5: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof Node;
@@ -543,7 +567,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_PointerEvent_cfcc1acd3e7efc24: function(arg0) {
+        __wbg_instanceof_PointerEvent_aefabd1f4cc7af74: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof PointerEvent;
@@ -553,7 +577,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_Response_5b0b4f7f1daeae51: function(arg0) {
+        __wbg_instanceof_Response_4cd9624ee3e2b93d: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof Response;
@@ -563,7 +587,7 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_ShadowRoot_cd78159e03fed884: function(arg0) {
+        __wbg_instanceof_ShadowRoot_cfe3d88d618a2a14: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof ShadowRoot;
@@ -573,7 +597,17 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_Window_5cf453f5639aa1a2: function(arg0) {
+        __wbg_instanceof_Shape_6cfb47e55a5fbc8a: function(arg0) {
+            let result;
+            try {
+                result = arg0 instanceof SVGGeometryElement;
+            } catch (_) {
+                result = false;
+            }
+            const ret = result;
+            return ret;
+        },
+        __wbg_instanceof_Window_a068c279556a11b5: function(arg0) {
             let result;
             try {
                 result = arg0 instanceof Window;
@@ -583,58 +617,58 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_isArray_bcf1376d0d732d08: function(arg0) {
+        __wbg_isArray_be604e9114d2452d: function(arg0) {
             const ret = Array.isArray(arg0);
             return ret;
         },
-        __wbg_isComposing_b1e74068b6ff27e2: function(arg0) {
+        __wbg_isComposing_6480382e1130f7b8: function(arg0) {
             const ret = arg0.isComposing;
             return ret;
         },
-        __wbg_isConnected_c529655b02d009e7: function(arg0) {
+        __wbg_isConnected_f684743ed1d18c9d: function(arg0) {
             const ret = arg0.isConnected;
             return ret;
         },
-        __wbg_is_2248ff2b575d60c7: function(arg0, arg1) {
+        __wbg_is_899f46168e409645: function(arg0, arg1) {
             const ret = Object.is(arg0, arg1);
             return ret;
         },
-        __wbg_item_5b70fe58b24cf84b: function(arg0, arg1) {
+        __wbg_item_3100682c881d8113: function(arg0, arg1) {
             const ret = arg0.item(arg1 >>> 0);
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_item_ed0dd5477dab9b73: function(arg0, arg1) {
+        __wbg_item_a2f26053587bf69c: function(arg0, arg1) {
             const ret = arg0.item(arg1 >>> 0);
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_key_76125a528069feff: function(arg0, arg1) {
+        __wbg_key_9d9bff738537d8ad: function(arg0, arg1) {
             const ret = arg1.key;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_lastChild_d03af7c29f69e2ad: function(arg0) {
+        __wbg_lastChild_58bf2ad57244dfc2: function(arg0) {
             const ret = arg0.lastChild;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_left_9df47701ff317a35: function(arg0) {
+        __wbg_left_57dd6a5914ce70fa: function(arg0) {
             const ret = arg0.left;
             return ret;
         },
-        __wbg_length_186163212ffe79c3: function(arg0) {
+        __wbg_length_0980bc043c6b0cee: function(arg0) {
             const ret = arg0.length;
             return ret;
         },
-        __wbg_length_694310723930d77e: function(arg0) {
+        __wbg_length_3ab5ad809ab3438d: function(arg0) {
             const ret = arg0.length;
             return ret;
         },
-        __wbg_length_9aab85334c5daf3f: function(arg0) {
+        __wbg_length_6113f018ede03ea4: function(arg0) {
             const ret = arg0.length;
             return ret;
         },
-        __wbg_length_b03a0fabb109b1e9: function(arg0) {
+        __wbg_length_636160d94aa8f1db: function(arg0) {
             const ret = arg0.length;
             return ret;
         },
@@ -642,84 +676,80 @@ function __wbg_get_imports() {
             const ret = arg0.__yew_listener_id;
             return isLikeNone(ret) ? Number.MAX_SAFE_INTEGER : (ret) >>> 0;
         },
-        __wbg_localStorage_6827cfe6db14a9f6: function() { return handleError(function (arg0) {
+        __wbg_localStorage_d7d08479855cb599: function() { return handleError(function (arg0) {
             const ret = arg0.localStorage;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_location_7320782274fc691b: function(arg0) {
+        __wbg_location_1925b899c9e14085: function(arg0) {
             const ret = arg0.location;
             return ret;
         },
-        __wbg_matchMedia_b53687d22ec43649: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_matchMedia_5b44042813914bdd: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.matchMedia(getStringFromWasm0(arg1, arg2));
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_matches_a47c420646498c64: function(arg0) {
+        __wbg_matches_72bb2ee64ed8927d: function(arg0) {
             const ret = arg0.matches;
             return ret;
         },
-        __wbg_matches_f3a9298a593d4ea9: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_matches_ab360637643e1e67: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.matches(getStringFromWasm0(arg1, arg2));
             return ret;
         }, arguments); },
-        __wbg_message_43d8c8f1d543a349: function(arg0) {
+        __wbg_matrixTransform_d88d0cd81b33fe68: function(arg0, arg1) {
+            const ret = arg0.matrixTransform(arg1);
+            return ret;
+        },
+        __wbg_message_26a5ff4efdfa13dc: function(arg0) {
             const ret = arg0.message;
             return ret;
         },
-        __wbg_metaKey_33c588e07fd74724: function(arg0) {
+        __wbg_metaKey_6a0deb306792b654: function(arg0) {
             const ret = arg0.metaKey;
             return ret;
         },
-        __wbg_name_f721590be23206c9: function(arg0, arg1) {
+        __wbg_name_3b213cd52672322f: function(arg0, arg1) {
             const ret = arg1.name;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_namespaceURI_cf6df322f468ae4b: function(arg0, arg1) {
+        __wbg_namespaceURI_1e727c899cca0b10: function(arg0, arg1) {
             const ret = arg1.namespaceURI;
             var ptr1 = isLikeNone(ret) ? 0 : passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             var len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_navigator_c17f443a6fe5d38d: function(arg0) {
+        __wbg_navigator_8344ec4e58f202aa: function(arg0) {
             const ret = arg0.navigator;
             return ret;
         },
-        __wbg_new_0_36d738a0c8cfac43: function() {
-            const ret = new Date();
-            return ret;
-        },
-        __wbg_new_13de428334042d26: function(arg0) {
-            const ret = new Uint8Array(arg0);
-            return ret;
-        },
-        __wbg_new_37eb45aaf5eeb820: function() {
-            const ret = new Array();
-            return ret;
-        },
-        __wbg_new_3e95cd7386bb9a6c: function(arg0) {
-            const ret = new Date(arg0);
-            return ret;
-        },
-        __wbg_new_787b9fb330d55d78: function(arg0, arg1) {
+        __wbg_new_057435f404eef6c3: function(arg0, arg1) {
             const ret = new Error(getStringFromWasm0(arg0, arg1));
             return ret;
         },
-        __wbg_new_82c0e92e45295e35: function() { return handleError(function (arg0) {
-            const ret = new MutationObserver(arg0);
+        __wbg_new_0_ee4d260d71f282f8: function() {
+            const ret = new Date();
+            return ret;
+        },
+        __wbg_new_336ad3f9aa8c8f5f: function() {
+            const ret = new Range();
+            return ret;
+        },
+        __wbg_new_3fe072497954dd0e: function() { return handleError(function (arg0) {
+            const ret = new ResizeObserver(arg0);
             return ret;
         }, arguments); },
-        __wbg_new_ba40181b3f24ac80: function(arg0, arg1) {
+        __wbg_new_5089343ca03027d8: function(arg0, arg1) {
             try {
                 var state0 = {a: arg0, b: arg1};
                 var cb0 = (arg0, arg1) => {
                     const a = state0.a;
                     state0.a = 0;
                     try {
-                        return _ZN12wasm_bindgen7convert8closures1_6invoke17h40edcf9ea27c872fE(a, state0.b, arg0, arg1);
+                        return wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(a, state0.b, arg0, arg1);
                     } finally {
                         state0.a = a;
                     }
@@ -729,35 +759,47 @@ function __wbg_get_imports() {
             } finally {
                 state0.a = 0;
             }
+        },
+        __wbg_new_5171a2fe04949f0c: function(arg0) {
+            const ret = new Uint8Array(arg0);
+            return ret;
+        },
+        __wbg_new_5c129466051b228f: function() {
+            const ret = new Object();
+            return ret;
+        },
+        __wbg_new_60348465cee0d6ac: function() {
+            const ret = new Array();
+            return ret;
+        },
+        __wbg_new_ab159f2c15a14664: function(arg0) {
+            const ret = new Date(arg0);
+            return ret;
         },
         __wbg_new_bb74001155cb8ca8: function() {
             const ret = new Error();
             return ret;
         },
-        __wbg_new_bdf613c6b0b3d702: function() { return handleError(function (arg0) {
-            const ret = new ResizeObserver(arg0);
-            return ret;
-        }, arguments); },
-        __wbg_new_cd4348290afae586: function() {
-            const ret = new Object();
-            return ret;
-        },
-        __wbg_new_d72daa1c90ded389: function() { return handleError(function (arg0, arg1) {
+        __wbg_new_d8ed25e98a95d30d: function() { return handleError(function (arg0, arg1) {
             const ret = new WebSocket(getStringFromWasm0(arg0, arg1));
             return ret;
         }, arguments); },
-        __wbg_new_f6667bebfb038bfc: function() { return handleError(function (arg0, arg1) {
+        __wbg_new_d982ac03acbf82f6: function() { return handleError(function (arg0) {
+            const ret = new MutationObserver(arg0);
+            return ret;
+        }, arguments); },
+        __wbg_new_ed1f6da420002cf2: function() { return handleError(function (arg0, arg1) {
             const ret = new Event(getStringFromWasm0(arg0, arg1));
             return ret;
         }, arguments); },
-        __wbg_new_typed_e09da9dae6ee5935: function(arg0, arg1) {
+        __wbg_new_typed_5626f04d075a71c3: function(arg0, arg1) {
             try {
                 var state0 = {a: arg0, b: arg1};
                 var cb0 = (arg0, arg1) => {
                     const a = state0.a;
                     state0.a = 0;
                     try {
-                        return _ZN12wasm_bindgen7convert8closures1_6invoke17h40edcf9ea27c872fE(a, state0.b, arg0, arg1);
+                        return wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(a, state0.b, arg0, arg1);
                     } finally {
                         state0.a = a;
                     }
@@ -768,277 +810,295 @@ function __wbg_get_imports() {
                 state0.a = 0;
             }
         },
-        __wbg_new_with_base_44e88b67db0c589b: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_new_with_base_864265e1cbc7a369: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = new URL(getStringFromWasm0(arg0, arg1), getStringFromWasm0(arg2, arg3));
             return ret;
         }, arguments); },
-        __wbg_new_with_options_4e2ed14ce2ee51dd: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_new_with_options_6fac06b801db064f: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = new Worker(getStringFromWasm0(arg0, arg1), arg2);
             return ret;
         }, arguments); },
-        __wbg_new_with_str_sequence_and_options_ea4ce88081790553: function() { return handleError(function (arg0, arg1) {
-            const ret = new Blob(arg0, arg1);
-            return ret;
-        }, arguments); },
-        __wbg_new_with_str_sequence_b5ed7b8488f3c1df: function() { return handleError(function (arg0) {
+        __wbg_new_with_str_sequence_9f7914c3bb830a41: function() { return handleError(function (arg0) {
             const ret = new Blob(arg0);
             return ret;
         }, arguments); },
-        __wbg_nextSibling_91136dc7a8ec9b09: function(arg0) {
+        __wbg_new_with_str_sequence_and_options_c0980391cad2ab51: function() { return handleError(function (arg0, arg1) {
+            const ret = new Blob(arg0, arg1);
+            return ret;
+        }, arguments); },
+        __wbg_nextSibling_90ed18682234e403: function(arg0) {
             const ret = arg0.nextSibling;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_now_043d245551b22f9c: function(arg0) {
-            const ret = arg0.now();
-            return ret;
-        },
-        __wbg_now_463ac581d2fc7ea3: function() {
+        __wbg_now_a59dd7a18b7754ac: function() {
             const ret = Date.now();
             return ret;
         },
-        __wbg_observe_0bd2cd721b4e32da: function(arg0, arg1) {
+        __wbg_now_b538cb1c1c5d075c: function(arg0) {
+            const ret = arg0.now();
+            return ret;
+        },
+        __wbg_observe_86da18950bb1c331: function(arg0, arg1) {
             arg0.observe(arg1);
         },
-        __wbg_observe_a20322af4df81e46: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_observe_deb0018908bd0ce2: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.observe(arg1, arg2);
         }, arguments); },
-        __wbg_of_027eb15371aac932: function(arg0) {
+        __wbg_of_ed8a4961ac8ae579: function(arg0) {
             const ret = Array.of(arg0);
             return ret;
         },
-        __wbg_offsetHeight_91ca9e2be23502e5: function(arg0) {
+        __wbg_offsetHeight_75823033f67df48c: function(arg0) {
             const ret = arg0.offsetHeight;
             return ret;
         },
-        __wbg_offsetTop_18b5450f7d71de7f: function(arg0) {
+        __wbg_offsetTop_7f1901221ee71df2: function(arg0) {
             const ret = arg0.offsetTop;
             return ret;
         },
-        __wbg_offsetWidth_ec7d4ad6adc7e29d: function(arg0) {
+        __wbg_offsetWidth_3a8da2b7e53bf0b8: function(arg0) {
             const ret = arg0.offsetWidth;
             return ret;
         },
-        __wbg_ok_670a05555db5f713: function(arg0) {
+        __wbg_ok_f1397941bfe44167: function(arg0) {
             const ret = arg0.ok;
             return ret;
         },
-        __wbg_origin_dafa41a3ee9236b1: function() { return handleError(function (arg0, arg1) {
+        __wbg_origin_83a1442cb3d91358: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.origin;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_parentElement_300cdd39ce1d95f8: function(arg0) {
+        __wbg_parentElement_90e9560c30c1d7f4: function(arg0) {
             const ret = arg0.parentElement;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_parentNode_fe15bcc26df42856: function(arg0) {
+        __wbg_parentNode_d6ede7c411c85f3b: function(arg0) {
             const ret = arg0.parentNode;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_parse_c3f72b5a24f83c01: function() { return handleError(function (arg0, arg1) {
+        __wbg_parse_72766c202c216f8e: function() { return handleError(function (arg0, arg1) {
             const ret = JSON.parse(getStringFromWasm0(arg0, arg1));
             return ret;
         }, arguments); },
-        __wbg_pathname_19fb9627ab2b1180: function() { return handleError(function (arg0, arg1) {
+        __wbg_pathname_a8704a34196eb332: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.pathname;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_performance_50e6a3f8dc80bbca: function(arg0) {
+        __wbg_performance_d650758611728135: function(arg0) {
             const ret = arg0.performance;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_pointerId_79742963a7afa662: function(arg0) {
+        __wbg_pointerId_958e0db78806db18: function(arg0) {
             const ret = arg0.pointerId;
             return ret;
         },
-        __wbg_pointerType_c9fa8bdb617406a5: function(arg0, arg1) {
+        __wbg_pointerType_090c1d481744f9af: function(arg0, arg1) {
             const ret = arg1.pointerType;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_postMessage_408dcc1ee376f42d: function() { return handleError(function (arg0, arg1) {
+        __wbg_postMessage_305dd652dec8ed9d: function() { return handleError(function (arg0, arg1) {
             arg0.postMessage(arg1);
         }, arguments); },
-        __wbg_postMessage_61772322081d1756: function() { return handleError(function (arg0, arg1) {
+        __wbg_postMessage_daaa5f3975779de3: function() { return handleError(function (arg0, arg1) {
             arg0.postMessage(arg1);
         }, arguments); },
-        __wbg_preventDefault_cfb06b02e7406899: function(arg0) {
+        __wbg_preventDefault_9d2a2b6573c700e6: function(arg0) {
             arg0.preventDefault();
         },
-        __wbg_previousSibling_cba9b36350a54313: function(arg0) {
+        __wbg_previousSibling_9586cae3212f37b6: function(arg0) {
             const ret = arg0.previousSibling;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_print_489eee3e558fe3b1: function() { return handleError(function (arg0) {
+        __wbg_print_7fcbba3cd41f4030: function() { return handleError(function (arg0) {
             arg0.print();
         }, arguments); },
-        __wbg_protocol_c60aedf8a6fa9fca: function() { return handleError(function (arg0, arg1) {
+        __wbg_protocol_63895bbab6cabb5f: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.protocol;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_prototypesetcall_13162965d1fe7aa3: function(arg0, arg1, arg2) {
+        __wbg_prototypesetcall_b166d12b7c89fd45: function(arg0, arg1, arg2) {
             Uint8Array.prototype.set.call(getArrayU8FromWasm0(arg0, arg1), arg2);
         },
-        __wbg_pushState_90f561abb9faa38b: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_pushState_826fa299e3b54a73: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             arg0.pushState(arg1, getStringFromWasm0(arg2, arg3));
         }, arguments); },
-        __wbg_push_c9f4893fc209f768: function(arg0, arg1) {
+        __wbg_push_8026389f4b07dd0c: function(arg0, arg1) {
             const ret = arg0.push(arg1);
             return ret;
         },
-        __wbg_querySelectorAll_6c1bd81d448fb480: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_querySelectorAll_10888619eab3ae84: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.querySelectorAll(getStringFromWasm0(arg1, arg2));
             return ret;
         }, arguments); },
-        __wbg_querySelectorAll_bd785907acdf7800: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_querySelectorAll_d3c8d2f9f4c96008: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.querySelectorAll(getStringFromWasm0(arg1, arg2));
             return ret;
         }, arguments); },
-        __wbg_querySelector_1555c239948f2bf0: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_querySelector_81a918dd815d8bd0: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.querySelector(getStringFromWasm0(arg1, arg2));
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_querySelector_72201b7c62dc196b: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_querySelector_8f338102413c496e: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = arg0.querySelector(getStringFromWasm0(arg1, arg2));
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_queueMicrotask_1e8503a8a690f0a3: function(arg0) {
+        __wbg_queueMicrotask_9e73c5a742105aee: function(arg0) {
             const ret = arg0.queueMicrotask;
             return ret;
         },
-        __wbg_queueMicrotask_4a1a4d8dd332373b: function(arg0) {
+        __wbg_queueMicrotask_b2213c44829576f6: function(arg0) {
             queueMicrotask(arg0);
         },
-        __wbg_random_df36b90cd78a7d54: function() {
+        __wbg_random_e274e7e3428d9f6b: function() {
             const ret = Math.random();
             return ret;
         },
-        __wbg_relatedTarget_ad92f7baccf4721a: function(arg0) {
+        __wbg_relatedTarget_5699b66391cc0740: function(arg0) {
             const ret = arg0.relatedTarget;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_reload_a46804ad57f539bf: function() { return handleError(function (arg0) {
+        __wbg_reload_aa27419a4a3a22b2: function() { return handleError(function (arg0) {
             arg0.reload();
         }, arguments); },
-        __wbg_removeAttribute_735f25a801a701e1: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_removeAttribute_b5c6109083798105: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.removeAttribute(getStringFromWasm0(arg1, arg2));
         }, arguments); },
-        __wbg_removeChild_d2dc6fc1d6db896b: function() { return handleError(function (arg0, arg1) {
+        __wbg_removeChild_43e5382f24d8c869: function() { return handleError(function (arg0, arg1) {
             const ret = arg0.removeChild(arg1);
             return ret;
         }, arguments); },
-        __wbg_removeEventListener_cc543e35b1012a27: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
+        __wbg_removeEventListener_8a8f2e3742b64f1d: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
             arg0.removeEventListener(getStringFromWasm0(arg1, arg2), arg3, arg4 !== 0);
         }, arguments); },
-        __wbg_removeItem_6db621e167d16a1c: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_removeItem_8c1e001067ea1b8b: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.removeItem(getStringFromWasm0(arg1, arg2));
         }, arguments); },
-        __wbg_remove_8228e91d7ddbc755: function(arg0) {
+        __wbg_remove_040df22a8294fda1: function(arg0) {
             arg0.remove();
         },
-        __wbg_removedNodes_7531f0657288e3b6: function(arg0) {
+        __wbg_removedNodes_8a140bb9b0b10d25: function(arg0) {
             const ret = arg0.removedNodes;
             return ret;
         },
-        __wbg_replaceState_1dad4255f11a05e4: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4, arg5) {
-            arg0.replaceState(arg1, getStringFromWasm0(arg2, arg3), arg4 === 0 ? undefined : getStringFromWasm0(arg4, arg5));
-        }, arguments); },
-        __wbg_replaceState_3c9a6bf9eb150d5f: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_repeat_32af8eae128768bb: function(arg0) {
+            const ret = arg0.repeat;
+            return ret;
+        },
+        __wbg_replaceState_80268ad5eee349de: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             arg0.replaceState(arg1, getStringFromWasm0(arg2, arg3));
         }, arguments); },
-        __wbg_replace_2fc6b8ceb7a463b6: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_replaceState_8c46069bb9a987c9: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4, arg5) {
+            arg0.replaceState(arg1, getStringFromWasm0(arg2, arg3), arg4 === 0 ? undefined : getStringFromWasm0(arg4, arg5));
+        }, arguments); },
+        __wbg_replace_6deb802c2113d57d: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.replace(getStringFromWasm0(arg1, arg2));
         }, arguments); },
-        __wbg_requestAnimationFrame_9ba49d36a19ca83c: function() { return handleError(function (arg0, arg1) {
+        __wbg_requestAnimationFrame_eeb46c99c6740249: function() { return handleError(function (arg0, arg1) {
             const ret = arg0.requestAnimationFrame(arg1);
             return ret;
         }, arguments); },
-        __wbg_requestFullscreen_beaad5c2d16558f3: function() { return handleError(function (arg0) {
+        __wbg_requestFullscreen_eaea059dd5570383: function() { return handleError(function (arg0) {
             arg0.requestFullscreen();
         }, arguments); },
-        __wbg_resolve_dbf78ab4942478b0: function(arg0) {
+        __wbg_resolve_d51a0e2292cabc19: function(arg0) {
             const ret = Promise.resolve(arg0);
             return ret;
         },
-        __wbg_revokeObjectURL_52940372bc4245cf: function() { return handleError(function (arg0, arg1) {
+        __wbg_revokeObjectURL_922b4fdd629a0388: function() { return handleError(function (arg0, arg1) {
             URL.revokeObjectURL(getStringFromWasm0(arg0, arg1));
         }, arguments); },
-        __wbg_right_87f14139bda7986d: function(arg0) {
+        __wbg_right_aaddd2b555338799: function(arg0) {
             const ret = arg0.right;
             return ret;
         },
-        __wbg_scrollHeight_879470691b1201b7: function(arg0) {
+        __wbg_scrollHeight_bc46cbbf45e10e51: function(arg0) {
             const ret = arg0.scrollHeight;
             return ret;
         },
-        __wbg_scrollIntoView_168afe76e10ce285: function(arg0, arg1) {
-            arg0.scrollIntoView(arg1 !== 0);
-        },
-        __wbg_scrollIntoView_2d57abe5fc53ada3: function(arg0, arg1) {
-            arg0.scrollIntoView(arg1);
-        },
-        __wbg_scrollIntoView_e87dbe8c70be0efb: function(arg0) {
+        __wbg_scrollIntoView_64cdc905ed06bc21: function(arg0) {
             arg0.scrollIntoView();
         },
-        __wbg_scrollTo_8447b4fdf830d055: function(arg0, arg1, arg2) {
+        __wbg_scrollIntoView_71b0fb7457cb7ee1: function(arg0, arg1) {
+            arg0.scrollIntoView(arg1);
+        },
+        __wbg_scrollIntoView_db272b55750123c1: function(arg0, arg1) {
+            arg0.scrollIntoView(arg1 !== 0);
+        },
+        __wbg_scrollTo_a9026251054fce6d: function(arg0, arg1, arg2) {
             arg0.scrollTo(arg1, arg2);
         },
-        __wbg_search_b8ba44c19bb02b19: function() { return handleError(function (arg0, arg1) {
+        __wbg_scrollTop_b51ad4bf9e357184: function(arg0) {
+            const ret = arg0.scrollTop;
+            return ret;
+        },
+        __wbg_scrollY_8a28be13b41188e3: function() { return handleError(function (arg0) {
+            const ret = arg0.scrollY;
+            return ret;
+        }, arguments); },
+        __wbg_search_cc3865305f6eae4a: function() { return handleError(function (arg0, arg1) {
             const ret = arg1.search;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_selectAllChildren_cbf066e301355d8d: function() { return handleError(function (arg0, arg1) {
+        __wbg_selectAllChildren_69b6e869f5a91a4d: function() { return handleError(function (arg0, arg1) {
             arg0.selectAllChildren(arg1);
         }, arguments); },
-        __wbg_select_6daf0a771fc1452a: function(arg0) {
+        __wbg_selectNodeContents_7ed444f83e0773ad: function(arg0, arg1) {
+            arg0.selectNodeContents(arg1);
+        },
+        __wbg_select_1f0b445d997a2273: function(arg0) {
             arg0.select();
         },
-        __wbg_selectedIndex_ab2519f4f8a79f18: function(arg0) {
+        __wbg_selectedIndex_f793e1a25285731d: function(arg0) {
             const ret = arg0.selectedIndex;
             return ret;
         },
-        __wbg_selectionEnd_785eea54e3259c55: function() { return handleError(function (arg0) {
+        __wbg_selectionEnd_f9365f74bddc2f00: function() { return handleError(function (arg0) {
             const ret = arg0.selectionEnd;
             return isLikeNone(ret) ? Number.MAX_SAFE_INTEGER : (ret) >>> 0;
         }, arguments); },
-        __wbg_selectionStart_e1929323816eb3da: function() { return handleError(function (arg0) {
+        __wbg_selectionStart_3c9f749e7f6be6f5: function() { return handleError(function (arg0) {
             const ret = arg0.selectionStart;
             return isLikeNone(ret) ? Number.MAX_SAFE_INTEGER : (ret) >>> 0;
         }, arguments); },
-        __wbg_send_cd51063ca1be4d0f: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_send_d830fb0c9e7c753c: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.send(getStringFromWasm0(arg1, arg2));
         }, arguments); },
-        __wbg_sessionStorage_7bc148f64fb0d0b9: function() { return handleError(function (arg0) {
+        __wbg_sessionStorage_309752a11eac9d40: function() { return handleError(function (arg0) {
             const ret = arg0.sessionStorage;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         }, arguments); },
-        __wbg_setAttribute_f75317b2b5cabfb4: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
+        __wbg_setAttribute_da6fb20d806dec79: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
             arg0.setAttribute(getStringFromWasm0(arg1, arg2), getStringFromWasm0(arg3, arg4));
         }, arguments); },
         __wbg_setInterval_ea182a5d4de52437: function() { return handleError(function (arg0, arg1) {
             const ret = setInterval(arg0, arg1);
             return ret;
         }, arguments); },
-        __wbg_setItem_cfa3cb31f271776a: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
+        __wbg_setItem_d2102eaa4913a20f: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
             arg0.setItem(getStringFromWasm0(arg1, arg2), getStringFromWasm0(arg3, arg4));
         }, arguments); },
-        __wbg_setPointerCapture_49f83ce093912db8: function() { return handleError(function (arg0, arg1) {
+        __wbg_setPointerCapture_2067fbf38f30c94f: function() { return handleError(function (arg0, arg1) {
             arg0.setPointerCapture(arg1);
         }, arguments); },
-        __wbg_setSelectionRange_b8e9440b4c74a17b: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_setProperty_ab1471ead598f88c: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
+            arg0.setProperty(getStringFromWasm0(arg1, arg2), getStringFromWasm0(arg3, arg4));
+        }, arguments); },
+        __wbg_setSelectionRange_f4171f98f32d70ce: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.setSelectionRange(arg1 >>> 0, arg2 >>> 0);
         }, arguments); },
         __wbg_setTimeout_a60d83bec06b4345: function() { return handleError(function (arg0, arg1) {
@@ -1049,106 +1109,112 @@ function __wbg_get_imports() {
             const ret = setTimeout(arg0, arg1);
             return ret;
         },
-        __wbg_set_2793479888329cb6: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_set_5012e78bd1a6c33b: function() { return handleError(function (arg0, arg1, arg2) {
             const ret = Reflect.set(arg0, arg1, arg2);
             return ret;
         }, arguments); },
-        __wbg_set_attribute_filter_9f5cbfd8fd6a1bd1: function(arg0, arg1) {
+        __wbg_set_attribute_filter_1b1cb5ecb5b5c811: function(arg0, arg1) {
             arg0.attributeFilter = arg1;
         },
-        __wbg_set_block_a5fb74a86e30b7a1: function(arg0, arg1) {
+        __wbg_set_block_cfbff98c16b874e8: function(arg0, arg1) {
             arg0.block = __wbindgen_enum_ScrollLogicalPosition[arg1];
         },
         __wbg_set_cache_key_91e49caa7ae4d5b5: function(arg0, arg1) {
             arg0.__yew_subtree_cache_key = arg1 >>> 0;
         },
-        __wbg_set_capture_7526a72933d6e405: function(arg0, arg1) {
+        __wbg_set_capture_6f8447f0298d9300: function(arg0, arg1) {
             arg0.capture = arg1 !== 0;
         },
-        __wbg_set_checked_91ac4f7dd0263c1a: function(arg0, arg1) {
+        __wbg_set_checked_29a318bb5a87b0eb: function(arg0, arg1) {
             arg0.checked = arg1 !== 0;
         },
-        __wbg_set_child_list_44b3fe560ecc1acc: function(arg0, arg1) {
+        __wbg_set_child_list_6dd86bb5f1bae0c0: function(arg0, arg1) {
             arg0.childList = arg1 !== 0;
         },
-        __wbg_set_defaultValue_95416c50f9100f42: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_set_defaultValue_76239d820bfa124c: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.defaultValue = getStringFromWasm0(arg1, arg2);
         }, arguments); },
-        __wbg_set_hash_7409f47420ffd7d1: function() { return handleError(function (arg0, arg1, arg2) {
+        __wbg_set_hash_4555009d1504ff5d: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.hash = getStringFromWasm0(arg1, arg2);
         }, arguments); },
-        __wbg_set_innerHTML_a9d3a267967b5117: function(arg0, arg1, arg2) {
+        __wbg_set_innerHTML_3a65fc95740c5a73: function(arg0, arg1, arg2) {
             arg0.innerHTML = getStringFromWasm0(arg1, arg2);
         },
         __wbg_set_listener_id_fc5a5a59311dcc63: function(arg0, arg1) {
             arg0.__yew_listener_id = arg1 >>> 0;
         },
-        __wbg_set_nodeValue_7e9217115013d873: function(arg0, arg1, arg2) {
+        __wbg_set_nodeValue_b6dbaefeae55b177: function(arg0, arg1, arg2) {
             arg0.nodeValue = arg1 === 0 ? undefined : getStringFromWasm0(arg1, arg2);
         },
-        __wbg_set_once_ee3e8ed5823add1f: function(arg0, arg1) {
+        __wbg_set_once_001fba83ca1eaf69: function(arg0, arg1) {
             arg0.once = arg1 !== 0;
         },
-        __wbg_set_onclose_078935cf8d0fb024: function(arg0, arg1) {
+        __wbg_set_onclose_2e676adfa51c3b0f: function(arg0, arg1) {
             arg0.onclose = arg1;
         },
-        __wbg_set_onmessage_26abc49cfa5f9ffc: function(arg0, arg1) {
+        __wbg_set_onmessage_fe2df943d7b47b70: function(arg0, arg1) {
             arg0.onmessage = arg1;
         },
-        __wbg_set_passive_ac655beafedbb0a5: function(arg0, arg1) {
+        __wbg_set_passive_ea7563df4c0b7a8a: function(arg0, arg1) {
             arg0.passive = arg1 !== 0;
         },
-        __wbg_set_prevent_scroll_1d8392770c4be456: function(arg0, arg1) {
+        __wbg_set_prevent_scroll_006e502ff5de4826: function(arg0, arg1) {
             arg0.preventScroll = arg1 !== 0;
         },
-        __wbg_set_scrollTop_a01ea28563affafe: function(arg0, arg1) {
+        __wbg_set_rows_2a0f82589312cd7f: function(arg0, arg1) {
+            arg0.rows = arg1 >>> 0;
+        },
+        __wbg_set_scrollTop_b6f6c4e67f4189f0: function(arg0, arg1) {
             arg0.scrollTop = arg1;
         },
-        __wbg_set_selectedIndex_51d2392e427840d9: function(arg0, arg1) {
+        __wbg_set_scrollTop_dae49b8df0b8a8a0: function(arg0, arg1) {
+            arg0.scrollTop = arg1;
+        },
+        __wbg_set_selectedIndex_f6b3fd5480be0d3c: function(arg0, arg1) {
             arg0.selectedIndex = arg1;
         },
-        __wbg_set_subtree_f3522725b2adc9ee: function(arg0, arg1) {
+        __wbg_set_subtree_b31a9f9fd18079b2: function(arg0, arg1) {
             arg0.subtree = arg1 !== 0;
         },
         __wbg_set_subtree_id_b14992cda6ba260e: function(arg0, arg1) {
             arg0.__yew_subtree_id = arg1 >>> 0;
         },
-        __wbg_set_tabIndex_38e2c0c2e76c66c5: function(arg0, arg1) {
+        __wbg_set_tabIndex_b17b79ccfc2146ef: function(arg0, arg1) {
             arg0.tabIndex = arg1;
         },
-        __wbg_set_textContent_0177b2a6d9293c2c: function(arg0, arg1, arg2) {
+        __wbg_set_textContent_1692dddb55d48d22: function(arg0, arg1, arg2) {
             arg0.textContent = arg1 === 0 ? undefined : getStringFromWasm0(arg1, arg2);
         },
-        __wbg_set_title_7c9f7c08b10ea16a: function(arg0, arg1, arg2) {
+        __wbg_set_title_9292e6702b058048: function(arg0, arg1, arg2) {
             arg0.title = getStringFromWasm0(arg1, arg2);
         },
-        __wbg_set_type_4308a9d5a5949ede: function(arg0, arg1) {
+        __wbg_set_type_328093a0de19c133: function(arg0, arg1) {
             arg0.type = __wbindgen_enum_WorkerType[arg1];
         },
-        __wbg_set_type_609b0cea6429d7bb: function(arg0, arg1, arg2) {
+        __wbg_set_type_4e1c3bc4cef0b343: function(arg0, arg1, arg2) {
             arg0.type = getStringFromWasm0(arg1, arg2);
         },
-        __wbg_set_value_651c5a714f0a7b56: function(arg0, arg1, arg2) {
+        __wbg_set_value_7422de96124a5ab8: function(arg0, arg1, arg2) {
             arg0.value = getStringFromWasm0(arg1, arg2);
         },
-        __wbg_set_value_cb7e77c93a95e491: function(arg0, arg1, arg2) {
+        __wbg_set_value_8a366653ce03ccfe: function(arg0, arg1, arg2) {
             arg0.value = getStringFromWasm0(arg1, arg2);
         },
-        __wbg_set_value_de138fbebedf43d3: function(arg0, arg1, arg2) {
+        __wbg_set_value_d24c9a1bb74ce68b: function(arg0, arg1, arg2) {
             arg0.value = getStringFromWasm0(arg1, arg2);
         },
-        __wbg_shiftKey_a6ce93ef743d5834: function(arg0) {
+        __wbg_shiftKey_0d5a04dbd0d02378: function(arg0) {
             const ret = arg0.shiftKey;
             return ret;
         },
-        __wbg_showPopover_1b308c09909980fb: function() { return handleError(function (arg0) {
+        __wbg_showPopover_742f70e8d73371cc: function() { return handleError(function (arg0) {
             arg0.showPopover();
         }, arguments); },
-        __wbg_size_9d1084e29743663c: function(arg0) {
+        __wbg_size_ab66250420791838: function(arg0) {
             const ret = arg0.size;
             return ret;
         },
-        __wbg_slice_984d22ab53865879: function(arg0, arg1) {
+        __wbg_slice_a7991cd846bbe4ef: function(arg0, arg1) {
             const ret = arg1.slice();
             const ptr1 = passArrayJsValueToWasm0(ret, wasm.__wbindgen_malloc);
             const len1 = WASM_VECTOR_LEN;
@@ -1162,197 +1228,209 @@ function __wbg_get_imports() {
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_state_05c2560b2c0c4f58: function() { return handleError(function (arg0) {
+        __wbg_state_e91a453a67c907e4: function() { return handleError(function (arg0) {
             const ret = arg0.state;
             return ret;
         }, arguments); },
-        __wbg_static_accessor_GLOBAL_THIS_003ee833af9699fc: function() {
-            const ret = typeof globalThis === 'undefined' ? undefined : globalThis;
-            return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
-        },
-        __wbg_static_accessor_GLOBAL_e4293fb22cbe77da: function() {
+        __wbg_static_accessor_GLOBAL_47606f218b307e03: function() {
             const ret = typeof global === 'undefined' ? undefined : global;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_static_accessor_SELF_53bb20457401453d: function() {
+        __wbg_static_accessor_GLOBAL_THIS_22ac21ed1560b23a: function() {
+            const ret = typeof globalThis === 'undefined' ? undefined : globalThis;
+            return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
+        },
+        __wbg_static_accessor_SELF_b39968026d1b6fb3: function() {
             const ret = typeof self === 'undefined' ? undefined : self;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_static_accessor_WINDOW_b5e0810bfecb7feb: function() {
+        __wbg_static_accessor_WINDOW_f2f01d66551f7b80: function() {
             const ret = typeof window === 'undefined' ? undefined : window;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_status_cb85b6c8d1769fa1: function(arg0) {
+        __wbg_status_36452c7918267bb2: function(arg0) {
             const ret = arg0.status;
             return ret;
         },
-        __wbg_stopPropagation_e4181c041abda4c3: function(arg0) {
+        __wbg_stopPropagation_cdaf541afe143dec: function(arg0) {
             arg0.stopPropagation();
         },
-        __wbg_stringify_0a0fbf2ef722380a: function() { return handleError(function (arg0) {
+        __wbg_stringify_ddf4847b468ee1d6: function() { return handleError(function (arg0) {
             const ret = JSON.stringify(arg0);
             return ret;
         }, arguments); },
+        __wbg_style_8ebbb8d0d0d780ba: function(arg0) {
+            const ret = arg0.style;
+            return ret;
+        },
         __wbg_subtree_id_068c7f13aa377848: function(arg0) {
             const ret = arg0.__yew_subtree_id;
             return isLikeNone(ret) ? Number.MAX_SAFE_INTEGER : (ret) >>> 0;
         },
-        __wbg_tagName_775bb05619a5c52f: function(arg0, arg1) {
+        __wbg_tagName_8d4153d7a35b71e5: function(arg0, arg1) {
             const ret = arg1.tagName;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_target_e5cd9c7aa87dd8df: function(arg0) {
+        __wbg_target_fc476260f713ed42: function(arg0) {
             const ret = arg0.target;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_terminate_72951fee87f2d80a: function(arg0) {
+        __wbg_terminate_73e8093862a48aff: function(arg0) {
             arg0.terminate();
         },
-        __wbg_textContent_240d7f8264a6246e: function(arg0, arg1) {
+        __wbg_textContent_9ebb07d36847ec58: function(arg0, arg1) {
             const ret = arg1.textContent;
             var ptr1 = isLikeNone(ret) ? 0 : passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             var len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_text_5240eb2c41de8292: function() { return handleError(function (arg0) {
+        __wbg_text_cb11b046cbf46b4e: function() { return handleError(function (arg0) {
             const ret = arg0.text();
             return ret;
         }, arguments); },
-        __wbg_then_656f253a5dd7d8ea: function(arg0, arg1, arg2) {
+        __wbg_then_422d77e2c6507bf1: function(arg0, arg1, arg2) {
             const ret = arg0.then(arg1, arg2);
             return ret;
         },
-        __wbg_then_e3f7f2d365708be8: function(arg0, arg1) {
+        __wbg_then_b17062cf4c443ea4: function(arg0, arg1) {
             const ret = arg0.then(arg1);
             return ret;
         },
-        __wbg_toggleAttribute_4b1c617508457f0e: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_toggleAttribute_a59ba4188525369e: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = arg0.toggleAttribute(getStringFromWasm0(arg1, arg2), arg3 !== 0);
             return ret;
         }, arguments); },
-        __wbg_top_2d45cda4e060d8bf: function(arg0) {
+        __wbg_top_58d149248ee0e36a: function(arg0) {
             const ret = arg0.top;
             return ret;
         },
-        __wbg_type_5f9ceabba7ef7a1a: function(arg0, arg1) {
+        __wbg_type_3ef0c5780b96c206: function(arg0, arg1) {
             const ret = arg1.type;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_types_9d342bd82d237873: function(arg0) {
+        __wbg_types_cab972a8570244ed: function(arg0) {
             const ret = arg0.types;
             return ret;
         },
-        __wbg_valueAsNumber_486f06c76d054482: function(arg0) {
+        __wbg_valueAsNumber_c00217a92b9b621f: function(arg0) {
             const ret = arg0.valueAsNumber;
             return ret;
         },
-        __wbg_value_17829e61bdaa1ac5: function(arg0, arg1) {
+        __wbg_value_0c17c028139bd175: function(arg0, arg1) {
             const ret = arg1.value;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_value_df0a0e29a4d182fe: function(arg0, arg1) {
+        __wbg_value_98c96aaa5f432f1a: function(arg0, arg1) {
             const ret = arg1.value;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_value_f61036dc298faa36: function(arg0, arg1) {
+        __wbg_value_decd30a2d25d01f0: function(arg0, arg1) {
             const ret = arg1.value;
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_width_d3c8d417d821d2fd: function(arg0) {
+        __wbg_width_109d1c530da978d6: function(arg0) {
             const ret = arg0.width;
             return ret;
         },
-        __wbg_writeText_6b6a85b68a7dd3eb: function(arg0, arg1, arg2) {
+        __wbg_writeText_0bf06db6d675b9e4: function(arg0, arg1, arg2) {
             const ret = arg0.writeText(getStringFromWasm0(arg1, arg2));
             return ret;
         },
-        __wbg_x_54d5f149ad41e730: function(arg0) {
+        __wbg_x_28e1290e62d6f2a9: function(arg0) {
             const ret = arg0.x;
             return ret;
         },
-        __wbg_y_c6112724c3d3edbf: function(arg0) {
+        __wbg_x_c3d92abaf4224a1e: function(arg0) {
+            const ret = arg0.x;
+            return ret;
+        },
+        __wbg_y_1b3e8d9583481907: function(arg0) {
+            const ret = arg0.y;
+            return ret;
+        },
+        __wbg_y_3f75fbb88ad80675: function(arg0) {
             const ret = arg0.y;
             return ret;
         },
         __wbindgen_generic_0000000000000001: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 187, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17hb3a54b9f9a51d38dE);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 28, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue__true_);
             return ret;
         },
         __wbindgen_generic_0000000000000002: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 189, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17hbd143542c7bbd2b7E);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 30, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_);
             return ret;
         },
         __wbindgen_generic_0000000000000003: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 193, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17hae623ca03b67e51cE);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 32, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000004: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 349, ret: Result(Unit), inner_ret: Some(Result(Unit)) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17h4dc448a7d592125dE);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 364, ret: Result(Unit), inner_ret: Some(Result(Unit)) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_b5add5a7abf6cea1___JsError___true_);
             return ret;
         },
         __wbindgen_generic_0000000000000005: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [F64], shim_idx: 191, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17hcdad636dfa173f57E);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [F64], shim_idx: 43, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___f64______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000006: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("Array<any>")], shim_idx: 195, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17h3128f84cb769eacbE);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("Array<any>")], shim_idx: 34, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000007: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("MessageEvent")], shim_idx: 195, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17h3128f84cb769eacbE_7);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("MessageEvent")], shim_idx: 34, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true__7);
             return ret;
         },
         __wbindgen_generic_0000000000000008: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 1672, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_1_6invoke17hfaafe6a7cffae06dE);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 12, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000009: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 213, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_1_6invoke17he727cdeac90e7ae5E);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 1662, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true__1_);
             return ret;
         },
         __wbindgen_generic_000000000000000a: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [String], shim_idx: 200, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17hd3eaf5b8031c0a5cE);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [String], shim_idx: 36, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_);
             return ret;
         },
         __wbindgen_generic_000000000000000b: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 198, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17h5700cf5daac503e4E);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 39, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__true_);
             return ret;
         },
         __wbindgen_generic_000000000000000c: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 202, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17h93ce74eb4de7fb15E);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 41, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true_);
             return ret;
         },
         __wbindgen_generic_000000000000000d: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 211, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, _ZN12wasm_bindgen7convert8closures1_6invoke17h42c5940573ee7bd8E);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 55, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true__1_);
             return ret;
         },
         __wbindgen_generic_000000000000000e: function(arg0) {
@@ -1380,75 +1458,75 @@ function __wbg_get_imports() {
     };
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17h5700cf5daac503e4E(arg0, arg1) {
-    wasm._ZN12wasm_bindgen7convert8closures1_6invoke17h5700cf5daac503e4E(arg0, arg1);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true_(arg0, arg1) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true_(arg0, arg1);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17h42c5940573ee7bd8E(arg0, arg1) {
-    wasm._ZN12wasm_bindgen7convert8closures1_6invoke17h42c5940573ee7bd8E(arg0, arg1);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true__1_(arg0, arg1) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true__1_(arg0, arg1);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17h93ce74eb4de7fb15E(arg0, arg1) {
-    const ret = wasm._ZN12wasm_bindgen7convert8closures1_6invoke17h93ce74eb4de7fb15E(arg0, arg1);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1) {
+    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1);
     return ret;
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17hae623ca03b67e51cE(arg0, arg1, arg2) {
-    wasm._ZN12wasm_bindgen7convert8closures1_6invoke17hae623ca03b67e51cE(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue______true_(arg0, arg1, arg2);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17h3128f84cb769eacbE(arg0, arg1, arg2) {
-    wasm._ZN12wasm_bindgen7convert8closures1_6invoke17h3128f84cb769eacbE(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true_(arg0, arg1, arg2);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17h3128f84cb769eacbE_7(arg0, arg1, arg2) {
-    wasm._ZN12wasm_bindgen7convert8closures1_6invoke17h3128f84cb769eacbE_7(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true__7(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true__7(arg0, arg1, arg2);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_1_6invoke17hfaafe6a7cffae06dE(arg0, arg1, arg2) {
-    wasm._ZN12wasm_bindgen7convert8closures1_1_6invoke17hfaafe6a7cffae06dE(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true_(arg0, arg1, arg2);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_1_6invoke17he727cdeac90e7ae5E(arg0, arg1, arg2) {
-    wasm._ZN12wasm_bindgen7convert8closures1_1_6invoke17he727cdeac90e7ae5E(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true__1_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true__1_(arg0, arg1, arg2);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17hbd143542c7bbd2b7E(arg0, arg1, arg2) {
-    const ret = wasm._ZN12wasm_bindgen7convert8closures1_6invoke17hbd143542c7bbd2b7E(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1, arg2) {
+    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1, arg2);
     return ret;
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17h4dc448a7d592125dE(arg0, arg1, arg2) {
-    const ret = wasm._ZN12wasm_bindgen7convert8closures1_6invoke17h4dc448a7d592125dE(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_b5add5a7abf6cea1___JsError___true_(arg0, arg1, arg2) {
+    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_b5add5a7abf6cea1___JsError___true_(arg0, arg1, arg2);
     if (ret[1]) {
         throw takeFromExternrefTable0(ret[0]);
     }
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17hb3a54b9f9a51d38dE(arg0, arg1, arg2) {
-    const ret = wasm._ZN12wasm_bindgen7convert8closures1_6invoke17hb3a54b9f9a51d38dE(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, arg2) {
+    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, arg2);
     if (ret[2]) {
         throw takeFromExternrefTable0(ret[1]);
     }
     return takeFromExternrefTable0(ret[0]);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17h40edcf9ea27c872fE(arg0, arg1, arg2, arg3) {
-    wasm._ZN12wasm_bindgen7convert8closures1_6invoke17h40edcf9ea27c872fE(arg0, arg1, arg2, arg3);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(arg0, arg1, arg2, arg3) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(arg0, arg1, arg2, arg3);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17hd3eaf5b8031c0a5cE(arg0, arg1, arg2) {
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, arg2) {
     const ptr0 = passStringToWasm0(arg2, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
     const len0 = WASM_VECTOR_LEN;
-    const ret = wasm._ZN12wasm_bindgen7convert8closures1_6invoke17hd3eaf5b8031c0a5cE(arg0, arg1, ptr0, len0);
+    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, ptr0, len0);
     if (ret[2]) {
         throw takeFromExternrefTable0(ret[1]);
     }
     return takeFromExternrefTable0(ret[0]);
 }
 
-function _ZN12wasm_bindgen7convert8closures1_6invoke17hcdad636dfa173f57E(arg0, arg1, arg2) {
-    wasm._ZN12wasm_bindgen7convert8closures1_6invoke17hcdad636dfa173f57E(arg0, arg1, arg2);
+function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___f64______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___f64______true_(arg0, arg1, arg2);
 }
 
 
@@ -1551,6 +1629,22 @@ function getDataViewMemory0() {
 
 function getStringFromWasm0(ptr, len) {
     ptr = ptr >>> 0;
+    if (len <= 12) {
+        const mem = getUint8ArrayMemory0();
+        const end = ptr + len;
+        let str = '';
+        let i = ptr;
+        for (; i + 4 <= end; i += 4) {
+            const a = mem[i], b = mem[i + 1], c = mem[i + 2], d = mem[i + 3];
+            if ((a | b | c | d) > 0x7F) break;
+            str += String.fromCharCode(a, b, c, d);
+        }
+        for (; i < end; i++) {
+            if (mem[i] > 0x7F) break;
+            str += String.fromCharCode(mem[i]);
+        }
+        if (i === end) return str;
+    }
     return decodeText(getUint8ArrayMemory0().subarray(ptr, ptr + len));
 }
 
@@ -1568,6 +1662,7 @@ function handleError(f, args) {
     } catch (e) {
         const idx = addToExternrefTable0(e);
         wasm.__wbindgen_exn_store(idx);
+        return null;
     }
 }
 
