@@ -7,7 +7,7 @@ use anyhow::Result;
 use xshell::cmd;
 
 use super::{
-    STAGES,
+    STAGES, Set,
     summary::{self, Report, Times},
 };
 use crate::{
@@ -61,7 +61,7 @@ pub(super) fn record_full(origin: &Origin, reports: &[Report]) -> Result<()> {
 
 fn table(reports: &[Report], commit: &str, recorded: &str, has_same_product: impl Fn(&str) -> bool) -> String {
     let mut table = results::table(&HEADER, []);
-    for stage in STAGES {
+    for stage in STAGES.iter().filter(|stage| stage.set != Set::Given) {
         let start = format!("| `{}` | ", stage.name);
         let earlier = recorded.lines().find_map(|line| line.strip_prefix(&start));
         let earlier =
@@ -85,6 +85,7 @@ mod tests {
         let first = table(&[Report::left_to_full("docs")], "a1", "", |_| true);
         let docs = "| `docs` | a1 | skipped | 0 | skipped the whole stage: needs --full |";
         assert!(first.contains(docs) && first.contains("| `fuzz` |  | not run |"), "{first}");
+        assert!(!first.contains("cargo-test"), "a full run never has this stage:\n{first}");
 
         let fuzz = [Report { result: Err(anyhow::anyhow!("a violation")), ..Report::left_to_full("fuzz") }];
         let second = table(&fuzz, "b2", &first, |commit| commit == "a1");
