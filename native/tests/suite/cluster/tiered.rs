@@ -292,7 +292,7 @@ fn relay(target: u16, budget: &Arc<AtomicUsize>) -> u16 {
             thread::spawn(move || {
                 let mut buffer = [0; 4096];
                 while let Ok(len @ 1..) = client.read(&mut buffer) {
-                    if budget.fetch_update(SeqCst, SeqCst, |left| Some(left.saturating_sub(len))) <= Ok(len) {
+                    if budget.try_update(SeqCst, SeqCst, |left| Some(left.saturating_sub(len))) <= Ok(len) {
                         io::copy(&mut client, &mut io::sink())?;
                     } else {
                         server.write_all(&buffer[..len])?;
