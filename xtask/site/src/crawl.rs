@@ -159,6 +159,23 @@ fn is_route(address: &str, pages: &[&Page], by_path: &BTreeMap<String, &Visit>) 
     if let Some((name, step)) = address.strip_prefix("#lesson=").and_then(|place| place.split_once("&step=")) {
         return lesson(name).is_some_and(|lesson| lesson.ids.contains(step));
     }
+
     let is_test = address.strip_prefix("#question=").and_then(lesson).is_some();
-    is_test || OTHER_ROUTES.contains(&address) || pages.iter().any(|page| page.address == address)
+    // An everyday task carries its scenario and commands in the address. The lessons' tests run both.
+    let is_task = address.strip_prefix("#scenario=").is_some_and(|rest| rest.find("&console=") > Some(0));
+    is_test || is_task || OTHER_ROUTES.contains(&address) || pages.iter().any(|page| page.address == address)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_task_links_to_a_scenario_with_commands() {
+        let exists = |address| is_route(address, &[], &BTreeMap::new());
+        assert!(exists("#scenario=shop%2C%20quiet&console=kafka-topics.sh%20--list"));
+        for address in ["#scenario=&console=kafka-topics.sh", "#scenario=shop", "#console=kafka-topics.sh"] {
+            assert!(!exists(address), "{address}");
+        }
+    }
 }
