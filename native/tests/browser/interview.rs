@@ -350,6 +350,34 @@ async fn the_question_the_cluster_and_the_main_button_are_in_view_together() {
 }
 
 #[tokio::test]
+async fn a_laptop_shows_the_whole_map_of_a_question_about_a_group() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#interview"), 1366, 700).await;
+    page.choose("radio", "Beginner").await;
+    page.press_button("Clear").await;
+    page.choose("checkbox", "Consumer groups").await;
+    page.press_button("Begin").await;
+    page.find("region", "Cluster").await;
+
+    let is_beside = "document.querySelector('.cl-group')?.getBoundingClientRect().left
+        > document.querySelector('.mp-grid')?.getBoundingClientRect().right";
+    let is_cut = "[...document.querySelectorAll('.cl-line > b, .mp-cell > p > span, .mp-foot > small')]
+        .some(it => it.scrollWidth > it.clientWidth)";
+    for (width, height) in [(1280, 720), (1366, 700), (1440, 800)] {
+        page.emulate_display(width, height, &[]).await;
+        page.until(&format!("the group beside the brokers at {width}"), is_beside, |it| it == true).await;
+        page.wait_until_idle().await;
+
+        for part in [".mp-voters", ".mp-grid", ".mp-producer", ".cl-group", ".qz-controls .is-primary"] {
+            assert!(page.is_fully_visible(part).await, "{part} at {width}");
+        }
+        assert!(page.text(".mp-cell.is-leader > p").await.contains("High watermark"), "at {width}");
+        assert_eq!(page.eval(is_cut).await, false, "at {width}");
+    }
+    page.close().await;
+}
+
+#[tokio::test]
 async fn computed_and_quoted_questions_of_each_kind_can_be_answered() {
     let Some(server) = Server::serve() else { return };
     let candidate = Candidate { page: Page::open(&server.url("/#course"), 1440, 900).await };
