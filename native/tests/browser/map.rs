@@ -229,6 +229,26 @@ async fn every_button_takes_the_mouse_in_each_selection_and_incident() {
 }
 
 #[tokio::test]
+async fn the_notice_before_a_real_clusters_first_view_spans_the_map() {
+    let Some(cluster) = Server::up() else { return };
+    let page = Page::open(&cluster.url("/#course"), 1366, 650).await;
+    // This socket never opens.
+    page.eval("window.WebSocket = class extends EventTarget { readyState = 0; send() {} close() {} }").await;
+    page.eval("location.hash = 'live'").await;
+
+    let notice = "document.querySelector('.cl-nothing')?.innerText";
+    page.until("the notice", notice, |text| text.as_str().is_some_and(|it| it.starts_with("Connecting"))).await;
+    for (width, height) in [(1366, 650), (700, 650), (390, 664)] {
+        page.emulate_display(width, height, &[]).await;
+        page.wait_until_idle().await;
+        let spare =
+            "document.querySelector('.cl-picture').clientWidth - document.querySelector('.cl-nothing').clientWidth";
+        assert!(page.eval(spare).await.as_i64().is_some_and(|pixels| pixels <= 24), "at {width}");
+    }
+    page.close().await;
+}
+
+#[tokio::test]
 async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live"), 1366, 650).await;
