@@ -42,8 +42,7 @@ impl Build {
 
     fn page(self) -> Profile {
         match self {
-            Self::Quick => Profile::Soonest,
-            Self::Checked => Profile::Quick,
+            Self::Quick | Self::Checked => Profile::Soonest,
             Self::Dist => Profile::Dist,
         }
     }

@@ -17,7 +17,7 @@ cargo xtask dist [--site] [--archive] [--wheel] [--image] [--url URL]   write th
 cargo xtask dist ... --binary PATH             package this binary instead of a new build; the site then needs --site
 cargo xtask dist ... --check [--base-image NAME]   also crawl the site, install each package and run a cluster from it (without uv or buildah, only --wheel and --image fail; NAME: a Debian image in buildah's vfs storage)
 cargo xtask dist --check-install               test cargo install from a git URL
-cargo xtask site [--url URL] [--check] [PATH]...   write the site to target/site with the quick page (--check: crawl it; PATH: only the plain pages below it)
+cargo xtask site [--url URL] [--check] [PATH]...   write the site to target/site (--check: crawl it; PATH: only the plain pages below it)
 cargo xtask test                               run the quick stages, which need only Rust: the engine's tests, the lessons, the fuzzer and a real cluster
 cargo xtask test --extended                    install missing tools, and run the other stages of CI: the page, the browser, other clients and the lints
 cargo xtask test --all [--record]              run the quick and the extended stages, as CI does (--record: write a cold run's times to docs/results)

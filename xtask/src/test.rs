@@ -422,7 +422,7 @@ pub fn animation() -> Result<()> {
 fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     tools::ensure_common()?;
     let sh = tools::shell()?;
-    page::build(&sh, Profile::Quick)?;
+    page::build(&sh, Profile::Soonest)?;
     let test = cargo::test_plain(&sh).args(["--test", "pictures", "--", "--nocapture", filter]);
     Ok(test.env(variable, value).run()?)
 }

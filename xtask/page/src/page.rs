@@ -29,9 +29,9 @@ use crate::{
 /// The purpose of a page, which decides where its WASM module comes from.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Profile {
-    /// For use: the committed module if it matches the sources, or else as `Quick`.
+    /// For use and for tests: the committed module if it matches the sources, or else as `Quick`.
     Soonest,
-    /// For tests: always compiled, in the shortest time.
+    /// Always compiled, in the shortest time.
     Quick,
     /// For distribution: the committed module if it matches the sources, or else one that is compiled like it.
     Dist,

@@ -30,6 +30,6 @@ fn site(args: &[String]) -> Result<()> {
         bail!("site has no option {unknown}; it takes --url URL, --check and paths such as errors");
     }
 
-    let profile = if options.contains(&DIST) { Profile::Dist } else { Profile::Quick };
+    let profile = if options.contains(&DIST) { Profile::Dist } else { Profile::Soonest };
     writer::write(&tools::shell()?, profile, url.as_deref(), &paths, options.contains(&CHECK))
 }

@@ -69,7 +69,7 @@ fn without_c(target: &str) -> [String; 3] {
 
 pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
     lab::build(Build::Checked)?;
-    xtask_page::page::check_size(Profile::Quick)?;
+    xtask_page::page::check_size(Profile::Soonest)?;
     Ok(Vec::new())
 }
 
@@ -296,7 +296,7 @@ pub(super) fn site(sh: &Shell) -> Result<Vec<Skip>> {
 /// Checks that the binary and `cargo xtask lab` serve the page.
 pub(super) fn lab(sh: &Shell) -> Result<Vec<Skip>> {
     lab::check_page(&Build::Checked.binary())?;
-    lab::check_server(sh, Profile::Quick)?;
+    lab::check_server(sh, Profile::Soonest)?;
     Ok(Vec::new())
 }
 
