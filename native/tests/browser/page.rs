@@ -122,8 +122,8 @@ impl Page {
                 "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
                 "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-lcd-text",
                 UNUSED_FEATURES, "--disable-extensions",
-                // Checks a function of the module when it is first called, instead of all of them at each load.
-                "--js-flags=--wasm-lazy-validation",
+                // To choose what to inline, V8 counts every call in the module. A short test does not recover that cost.
+                "--js-flags=--no-wasm-inlining",
                 // Too small for the module, which every test would otherwise write to the disk.
                 "--disk-cache-size=8000000",
                 format!("--window-size={width},{height}"),
