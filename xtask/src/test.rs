@@ -9,7 +9,7 @@
 //!    Rust.
 //! 3. Add it to the table of stages in `docs/develop/testing.md`.
 //!
-//! If CI takes too long, move a whole stage to `Full`. Do not let the commit choose among a stage's tests.
+//! If CI takes too long, first look for builds that it can share or omit. Do not let the commit choose among a stage's tests.
 
 mod native;
 mod ports;
@@ -34,7 +34,7 @@ use xtask_page::page::{self, Profile};
 
 pub(crate) use self::process::measure_stage;
 use self::{
-    Phase::{Background, First, Foreground, Last, Late},
+    Phase::{Background, First, Foreground, Last},
     Set::{Extended, Full, Given, Quick},
     skips::Skip,
     summary::{Report, Times},
@@ -66,6 +66,11 @@ const STAGES: &[Stage] = &[
     stage("examples", Full, Foreground, stages::examples),
     stage("challenges", Extended, Foreground, stages::challenges),
     stage("browser", Extended, Foreground, stages::browser),
+    stage("journeys", Extended, Foreground, stages::journeys),
+    // Its real cluster needs free ports. The rest has the lowest priority.
+    stage("wasm", Extended, Foreground, stages::wasm),
+    stage("lab", Extended, Foreground, stages::lab),
+    stage("trunk", Extended, Foreground, stages::trunk),
     // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
     stage("lint", Extended, Background, stages::lint),
     stage("web", Extended, Background, stages::web),
@@ -77,14 +82,7 @@ const STAGES: &[Stage] = &[
     stage("macos", Full, Background, stages::macos),
     // Last in its phase, because it uses every core once the foreground stages have ended.
     stage("fuzz", Quick, Background, stages::fuzz),
-    // After the background stages, because a browser that is short of CPU takes a challenge's step for an endless loop.
-    stage("journeys", Extended, Late, stages::journeys),
-    // Its real cluster needs free ports. The rest has the lowest priority.
-    stage("wasm", Extended, Late, stages::wasm),
-    stage("lab", Extended, Late, stages::lab),
     stage("site", Full, Last, stages::site),
-    // After the others that use the page, because it prefers the committed module to the compiled one.
-    stage("trunk", Extended, Last, stages::trunk),
     stage("plain", Full, Last, stages::plain),
     stage("module", Full, Last, stages::module),
 ];
@@ -133,8 +131,6 @@ enum Phase {
     /// Beside the foreground stages and at the lowest priority, so these must not depend on timing. Two run at a time,
     /// because most of them use one core.
     Background,
-    /// After both of those, two at a time.
-    Late,
     /// After all others, one at a time.
     Last,
 }
@@ -342,10 +338,8 @@ impl Run<'_> {
                 reports.extend(background.join().expect("a stage returns its errors"));
             });
         }
-        for phase in [Late, Last] {
-            if !has_failure(&reports) {
-                reports.extend(self.phase(phase));
-            }
+        if !has_failure(&reports) {
+            reports.extend(self.phase(Last));
         }
         Ok(reports)
     }
@@ -360,7 +354,7 @@ impl Run<'_> {
         };
 
         std::thread::scope(|scope| {
-            for _ in 0..if matches!(phase, Background | Late) { 2 } else { 1 } {
+            for _ in 0..if phase == Background { 2 } else { 1 } {
                 scope.spawn(|| {
                     while let Some(stage) = next() {
                         let report = self.report(stage);

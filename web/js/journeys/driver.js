@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, openSync, realpathSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, openSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +12,13 @@ import { TIMEOUT_MS, waitFor } from './wait.js';
 
 /** The directory of the browsers' logs and screenshots. */
 export const OUTPUT = new URL('../../../target/journeys/', import.meta.url);
+
+/**
+ * Perl that runs a command in a process group of its own, so that one signal also ends the browser and its display.
+ * Node's `detached` would also start a session. Linux divides the CPU equally among sessions whatever their priority, and
+ * a browser that is short of CPU takes a challenge's step for an endless loop.
+ */
+const IN_NEW_GROUP = 'setpgrp; exec @ARGV or die "cannot start $ARGV[0]: $!\\n"';
 
 /**
  * Returns the driver's command and the session's capabilities. The browser's background services resolve no host names.
@@ -54,14 +61,22 @@ export async function startSession(browser) {
   const env = { PATH: process.env.PATH, HOME: home, TMPDIR: home, LANG: 'C.UTF-8', NO_AT_BRIDGE: '1' };
 
   mkdirSync(OUTPUT, { recursive: true });
-  const log = openSync(new URL(`${browser}.log`, OUTPUT), 'w');
+  const logFile = new URL(`${browser}.log`, OUTPUT);
+  const log = openSync(logFile, 'w');
 
-  // In a process group of its own, so that one signal also ends the browser and its display.
-  const driver = spawn(command[0], [...command.slice(1), `--port=${port}`], { env, detached: true, stdio: ['ignore', log, log] });
+  const driver = spawn('perl', ['-e', IN_NEW_GROUP, ...command, `--port=${port}`], { env, stdio: ['ignore', log, log] });
   await once(driver, 'spawn');
+  driver.once('exit', () => {
+    throw new Error(`The driver of ${browser} has exited. Its log has:\n${readFileSync(logFile, 'utf8')}`);
+  });
   process.once('exit', () => {
     try {
       process.kill(-Number(driver.pid));
+    } catch {
+      // The whole group has already exited.
+    }
+
+    try {
       rmSync(home, { recursive: true, force: true, maxRetries: 5 });
     } catch (error) {
       console.warn(`${home} was not removed: ${error}`);

@@ -268,9 +268,9 @@ pub(super) fn browser(sh: &Shell) -> Result<Vec<Skip>> {
 /// Runs the journeys of `web/js/journeys` in each browser that is installed.
 pub(super) fn journeys(sh: &Shell) -> Result<Vec<Skip>> {
     let browsers: [(&str, &[&str]); 3] = [
-        ("firefox", &["node", "firefox-esr", "geckodriver"]),
-        ("webkit", &["node", "WebKitWebDriver", "xvfb-run", "xauth"]),
-        ("chromium", &["node", "chromium", "chromedriver"]),
+        ("firefox", &["node", "perl", "firefox-esr", "geckodriver"]),
+        ("webkit", &["node", "perl", "WebKitWebDriver", "xvfb-run", "xauth"]),
+        ("chromium", &["node", "perl", "chromium", "chromedriver"]),
     ];
     let binary = Build::Checked.binary();
     sh.set_var("JOURNEY_PAGE", xtask_page::page::directory());
