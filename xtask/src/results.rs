@@ -10,7 +10,6 @@ const METHODS: &str =
 
 /// The commit and the machine of a run. Take it before the run, because the checkout may change meanwhile.
 pub struct Origin {
-    commit: String,
     description: String,
 }
 
@@ -43,11 +42,7 @@ impl Origin {
         let cores = std::thread::available_parallelism()?;
         let description =
             format!("commit {commit} of version {}, on {cores} cores ({model})", env!("CARGO_PKG_VERSION"));
-        Ok(Self { commit, description })
-    }
-
-    pub fn commit(&self) -> &str {
-        &self.commit
+        Ok(Self { description })
     }
 
     /// Replaces `docs/results/PAGE.md` with `body`, the result of `cargo xtask COMMAND`. Nothing of an earlier run
@@ -104,7 +99,7 @@ mod tests {
     #[test]
     fn a_run_replaces_its_whole_page() {
         let page = tempfile::NamedTempFile::new().unwrap();
-        let origin = |commit: &str| Origin { commit: commit.into(), description: format!("commit {commit}") };
+        let origin = |commit: &str| Origin { description: format!("commit {commit}") };
         origin("1").write(page.path(), "Old", "swarm --seeds 9", "an earlier table").unwrap();
         origin("2").write(page.path(), "New", "swarm", "table\n").unwrap();
 

@@ -20,8 +20,8 @@ cargo xtask dist --check-install               test cargo install from a git URL
 cargo xtask site [--url URL] [--check] [PATH]...   write the site to target/site (--check: crawl it; PATH: only the plain pages below it)
 cargo xtask test                               run the quick stages, which need only Rust: the engine's tests, the lessons, the fuzzer and a real cluster
 cargo xtask test --extended                    install missing tools, and run the other stages of CI: the page, the browser, other clients and the lints
-cargo xtask test --all [--record]              run the quick and the extended stages, as CI does (--record: write a cold run's times to docs/results)
-cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the results to docs/results)
+cargo xtask test --all                         run the quick and the extended stages, as CI does
+cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the results of mutations and challenges to docs/results)
 cargo xtask test STAGE... [--full [--record]]  run only the named stages
 cargo xtask test --take-ports ...              occupy the default ports during any of these, as CI does
 cargo xtask test ... --then cargo test [ARGS]  also run this command, and leave its tests out of the other stages, as CI does
@@ -31,7 +31,7 @@ cargo xtask animation                          record the map into docs/pictures
 cargo xtask tools                              install missing tools
 cargo xtask tidy                               run only the file and architecture checks
 cargo xtask lint [LANGUAGE]...                 lint the challenges' programs, the fault examples and web/js
-cargo xtask compat [--add | --record]          check the commands, flags and Rust paths against their lists, add the new ones, or write a release's names and fixtures
+cargo xtask compat [--add | --record]          check the commands and flags against their list, add the new ones, or write a release's names and fixtures
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their directory)
 cargo xtask snippets [--remedies] [BINARY]     compile the lessons' Java, and run it with failing processing and sends
 cargo xtask frameworks [NAME]... [--rewrite]   run the simulator's test cases on the real Java frameworks, and compare or replace their recorded output
@@ -80,7 +80,7 @@ pub fn run(args: &[String]) -> Result<()> {
         Some("challenges") => challenges::challenges(rest),
         Some("input-fuzz" | "hammer") => input_fuzz::input_fuzz(rest),
         Some("swarm") => swarm::swarm(rest),
-        Some("mutations" | "zoo") => mutations::mutations(rest),
+        Some("mutations") => mutations::mutations(rest),
         None | Some("help" | "--help" | "-h") => {
             print!("{HELP}");
             Ok(())

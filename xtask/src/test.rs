@@ -14,7 +14,6 @@
 mod native;
 mod ports;
 mod process;
-mod record;
 mod skips;
 mod stages;
 mod summary;
@@ -42,7 +41,6 @@ use self::{
 use crate::{
     cargo, compat, cpu, invariants,
     lab::{self, Build},
-    results::Origin,
     tidy,
     tools::{self, Tools, print_status},
 };
@@ -176,8 +174,6 @@ impl<'a> Options<'a> {
                 "--full" => options.set = Full,
                 "--record" => options.records = true,
                 "--take-ports" => options.takes_ports = true,
-                // The released name of this stage.
-                "zoo" => options.names.push("mutations"),
                 name if STAGES.iter().any(|stage| stage.name == name && stage.set != Given) => options.names.push(name),
                 unknown => {
                     let known = [Quick, Extended, Full].map(names).concat();
@@ -186,7 +182,7 @@ impl<'a> Options<'a> {
             }
         }
         ensure!(options.set != Extended || options.names.is_empty(), "give either a set or the names of stages");
-        ensure!(options.set == Full || options.adds_quick || !options.records, "--record needs --full or --all");
+        ensure!(options.set == Full || !options.records, "--record needs --full");
         Ok(options)
     }
 
@@ -206,7 +202,7 @@ impl<'a> Options<'a> {
         if self.set == Full {
             variables.push((FULL, "1".into()));
         }
-        if self.set == Full && self.records {
+        if self.records {
             variables.push((RECORD, "1".into()));
         }
         if let Some(args) = self.cargo_test {
@@ -231,13 +227,6 @@ pub fn test(args: &[String]) -> Result<()> {
         ports::take()?;
     }
 
-    let records_ci = options.records && options.set != Full;
-    ensure!(
-        !records_ci || !Build::Checked.binary().exists(),
-        "--all --record measures a run from cold, but the binary has been built. Run it in a fresh clone."
-    );
-    let origin = options.records.then(Origin::now).transpose()?;
-
     // The run began when Cargo started to compile xtask.
     let now = Instant::now();
     let started = cpu::process_age().and_then(|age| now.checked_sub(age)).unwrap_or(now);
@@ -250,11 +239,6 @@ pub fn test(args: &[String]) -> Result<()> {
     let is_whole_set = options.names.is_empty();
     if is_whole_set && options.set == Extended {
         reports.extend(names(Full).into_iter().map(Report::left_to_full));
-    }
-    match origin {
-        Some(origin) if !records_ci => record::record_full(&origin, &reports)?,
-        Some(origin) if !has_failure(&reports) => record::record_ci(&origin, &reports, whole)?,
-        _ => {}
     }
 
     summary::print(&reports, whole)?;
@@ -441,7 +425,9 @@ mod tests {
         assert_eq!(selected("core --then cargo test --full").unwrap(), ["core", "cargo-test"]);
         assert_eq!(selected("macos core").unwrap(), ["core", "macos"]);
         assert_eq!(selected("native --full").unwrap(), ["native"]);
-        for line in ["nothing", "--record", "--record core", "--extended core", "--all --full", "--then ls"] {
+        for line in
+            ["nothing", "--record", "--record core", "--all --record", "--extended core", "--all --full", "--then ls"]
+        {
             assert!(selected(line).is_err(), "{line}");
         }
     }

@@ -8,7 +8,6 @@ use super::{
     skips::{Skip, WHOLE_STAGE},
     timing::TestTime,
 };
-use crate::results;
 
 /// The number of tests that the summary lists.
 const SLOWEST: usize = 20;
@@ -69,13 +68,6 @@ impl Report {
         Self { name, times: Times::default(), tests: Vec::new(), skips, result: Ok(()) }
     }
 
-    /// Returns the outcome, the seconds and the skipped checks, as cells of a Markdown table.
-    pub(super) fn cells(&self) -> [String; 3] {
-        let skips = Vec::from_iter(self.skips.iter().map(ToString::to_string)).join("; ");
-        let seconds = format!("{:.0}", self.times.wall.as_secs_f64());
-        [self.outcome().label().into(), seconds, skips.replace('\n', " ").replace('|', "\\|")]
-    }
-
     fn outcome(&self) -> Outcome {
         match self.result {
             Err(_) => Outcome::Failed,
@@ -117,23 +109,6 @@ pub(super) fn print(reports: &[Report], whole: Times) -> Result<()> {
     Ok(())
 }
 
-/// Returns the summary as Markdown, without the stages that only `--full` runs.
-pub(super) fn markdown(reports: &[Report], whole: Times) -> String {
-    let mut stages = Vec::new();
-    for report in reports.iter().filter(|report| !report.times.wall.is_zero()) {
-        let [outcome, _, skips] = report.cells();
-        stages.push([&[format!("`{}`", report.name)][..], &report.times.cells(), &[outcome, skips]].concat());
-    }
-    stages.push([&["Whole run".to_owned()][..], &whole.cells(), &[String::new(), String::new()]].concat());
-    let stages = results::table(&[&["Stage"][..], &TIMES, &["Outcome", "Skipped checks"]].concat(), stages);
-
-    let row = |(stage, test): (&str, &TestTime)| {
-        vec![format!("`{}`", test.name), format!("`{stage}`"), format!("{:.0}", test.wall.as_secs_f64())]
-    };
-    let tests = results::table(&["Test", "Stage", "Wall"], slowest(reports).into_iter().map(row));
-    format!("{stages}\n## The slowest tests\n\n{tests}")
-}
-
 /// Returns the slowest tests, each with the name of its stage.
 fn slowest(reports: &[Report]) -> Vec<(&str, &TestTime)> {
     let mut tests = Vec::from_iter(reports.iter().flat_map(|report| report.tests.iter().map(|it| (report.name, it))));
@@ -166,19 +141,14 @@ mod tests {
     }
 
     #[test]
-    fn the_summary_has_each_stages_times_and_the_slowest_tests_of_all() {
-        let seconds = Duration::from_secs;
+    fn the_slowest_tests_are_chosen_from_all_stages() {
         let stage = |name, walls: std::ops::Range<u64>| Report {
-            name,
-            times: Times { start: seconds(5), wall: seconds(60), cpu: Some(seconds(90)), idle: None },
-            tests: walls.map(|wall| TestTime { name: format!("t{wall}"), wall: seconds(wall) }).collect(),
-            skips: Vec::new(),
-            result: Ok(()),
+            tests: walls.map(|wall| TestTime { name: format!("t{wall}"), wall: Duration::from_secs(wall) }).collect(),
+            ..Report::left_to_full(name)
         };
-        let text = markdown(&[stage("core", 0..15), stage("native", 15..30)], Times::default());
+        let reports = [stage("core", 0..15), stage("native", 15..30)];
 
-        assert!(text.contains("| `core` | 5 | 60 | 90 | - | passed |  |"), "{text}");
-        let tests = Vec::from_iter(text.lines().filter(|line| line.starts_with("| `t")));
-        assert_eq!((tests.len(), tests[0], tests[19]), (20, "| `t29` | `native` | 29 |", "| `t10` | `core` | 10 |"));
+        let tests = Vec::from_iter(slowest(&reports).into_iter().map(|(stage, test)| (stage, test.name.as_str())));
+        assert_eq!((tests.len(), tests[0], tests[19]), (20, ("native", "t29"), ("core", "t10")));
     }
 }
