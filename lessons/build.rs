@@ -9,7 +9,7 @@ use std::{
 };
 
 use lab_catalog::{
-    Catalog, Design, Lesson,
+    Catalog, Lesson,
     files::{self, items, lesson_directory, read, strings, text},
 };
 use toml::{Table, Value};
@@ -44,7 +44,6 @@ fn main() {
         chapters(&course),
         assumed_paths(&course),
         merges(&root, &course),
-        released_lists(&catalog),
     ];
 
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
@@ -86,31 +85,6 @@ fn modules(course: &Table) -> String {
     let row = |it| format!("({:?}, &{:?}, &{:?}),\n", text(it, "name"), strings(it, "after"), strings(it, "lessons"));
     let rows: String = items(course.get("module")).map(row).collect();
     format!("pub(crate) const MODULES: &[(&str, &[&str], &[&str])] = &[\n{rows}];\n")
-}
-
-/// Returns Rust code that defines the values of the deprecated constants `LIST` and `LISTINGS`.
-fn released_lists(catalog: &Catalog) -> String {
-    let mut lessons = String::new();
-    for (number, lesson) in (1..).zip(&catalog.lessons) {
-        let Lesson { name, title, module, minutes, is_incident, steps, terms, introduces, problems, .. } = lesson;
-        lessons += &format!(
-            "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {module:?}, minutes: {minutes}, \
-             steps: {}, boss: {is_incident}, terms: &{terms:?}, introduces: &{introduces:?}, problems: &{problems:?} }},\n",
-            steps.len()
-        );
-    }
-
-    let mut designs = String::new();
-    for Design { name, title, summary, terms, .. } in &catalog.designs {
-        designs += &format!(
-            "crate::interview::design::Listing {{ name: {name:?}, title: {title:?}, summary: {summary:?}, terms: &{terms:?} }},\n"
-        );
-    }
-
-    format!(
-        "pub(crate) const RELEASED_LIST: &[Entry] = &[\n{lessons}];\n\
-         pub(crate) const RELEASED_LISTINGS: &[crate::interview::design::Listing] = &[\n{designs}];\n"
-    )
 }
 
 /// Returns Rust code that defines the constant `EXERCISES`: (lesson name, content of its `exercise.toml`) for each

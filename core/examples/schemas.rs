@@ -1,7 +1,7 @@
 //! Prints this project's message schemas as JSON in the format of Kafka's schema files, for `cargo xtask schemas` to
 //! compare. The output is an object with `apis` (by key) and `messages`.
 
-use lab_core::wire::{
+use lab_protocol::wire::{
     api::ApiKey,
     control_records, group_records,
     header::{RequestHeader, ResponseHeader},
@@ -21,10 +21,10 @@ fn main() {
         .chain(controls)
         .chain(metadata_records::SCHEMAS.iter().copied())
         .chain(group_records::SCHEMAS.iter().copied())
-        .chain(lab_core::wire::consumer_group_records::SCHEMAS.iter().copied())
-        .chain(lab_core::wire::share_group_records::SCHEMAS.iter().copied())
-        .chain(lab_core::wire::share_state_records::SCHEMAS.iter().copied())
-        .chain(lab_core::wire::streams_group_records::SCHEMAS.iter().copied())
+        .chain(lab_protocol::wire::consumer_group_records::SCHEMAS.iter().copied())
+        .chain(lab_protocol::wire::share_group_records::SCHEMAS.iter().copied())
+        .chain(lab_protocol::wire::share_state_records::SCHEMAS.iter().copied())
+        .chain(lab_protocol::wire::streams_group_records::SCHEMAS.iter().copied())
         .chain(transaction_records::SCHEMAS.iter().copied())
         .map(|schema| {
             json!({

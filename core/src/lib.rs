@@ -1,31 +1,28 @@
 //! Kafka as deterministic state machines, and a simulator that runs them. ARCHITECTURE.md describes the crates behind
 //! this facade.
 //!
-//! Start with [`sim::World`], which runs a cluster. Only the supported API is documented here. The hidden modules keep
-//! the other names of earlier releases.
+//! Start with [`sim::World`], which runs a cluster. The manual's page "The Rust API" says which items later releases
+//! keep.
 #![forbid(unsafe_code)]
 
-mod deprecated;
-mod released;
+#[doc(inline)]
+pub use lab_common::{id, time};
+#[doc(inline)]
+pub use lab_runtime::{command, trace, view};
 
-#[doc(hidden)]
-pub use self::released::{
-    client::{client, external, tool},
-    common::{hash, mutations, printable, random, zoo},
-    history::history,
-    protocol::{acl, assign, authorize, config, release, security, wire},
-    runtime::{job, live, machine, metrics, net, quota, remote, reply, seam, stats},
-    server::{broker, controller, coordinator, group, metadata, node, raft, replica, transaction},
-    sim::{fidelity, program, recording},
-    storage::{disk, log},
-};
-pub use self::released::{
-    common::{id, time},
-    runtime::{command, trace, view},
-    sim::{goal, sim},
-};
+/// Describes a simulated cluster, runs it, and shares the run as a link.
+pub mod sim {
+    #[doc(inline)]
+    pub use lab_sim::sim::{Halt, History, LinkError, Scenario, ScenarioError, Session, World};
+}
 
-/// Runs the example of the manual's page on this API as a doc test.
+/// Conditions on the views and events of a run.
+pub mod goal {
+    #[doc(inline)]
+    pub use lab_sim::goal::{Evidence, Expr, Fact, GoalError, Learner, ProcessingAnomaly, Scope, Value};
+}
+
+/// Runs the examples of the manual's page on this API as doc tests.
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/test/rust-api.md")]
 struct Manual;

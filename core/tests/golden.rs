@@ -3,10 +3,10 @@
 //! `cargo xtask test wasm` first replays the session with the native binary, and passes the hash in `LAB_GOLDEN_HASH`
 //! when it compiles this test for wasm32. It also records real nodes, into the file that `LAB_RECORDINGS` names.
 
-use lab_core::{
+use lab_protocol::wire::batch::{Batch, BatchBuilder, Codec};
+use lab_sim::{
     recording::Recording,
     sim::{Scenario, Session, World, script},
-    wire::batch::{Batch, BatchBuilder, Codec},
 };
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;

@@ -6,10 +6,10 @@
 use std::{error::Error, path::Path, process::ExitCode};
 
 use lab_lessons::{
-    Lesson, LessonFiles,
-    check::{Rules, check_steps},
-    course, step,
-    step::StepRun,
+    authoring::check::{Rules, check_steps},
+    course::{self, library::LessonFiles},
+    format::model::Lesson,
+    step::{self, StepRun},
 };
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {

@@ -6,9 +6,9 @@
 include!(concat!(env!("OUT_DIR"), "/page.rs"));
 
 #[cfg(feature = "page")]
-const FILES: kafka_lab::http::Files = |name| Page::get(name).map(|file| file.data).or_else(|| inflate(name));
+const FILES: kafka_lab::cluster::http::Files = |name| Page::get(name).map(|file| file.data).or_else(|| inflate(name));
 #[cfg(not(feature = "page"))]
-const FILES: kafka_lab::http::Files = |_| None;
+const FILES: kafka_lab::cluster::http::Files = |_| None;
 
 #[cfg(target_env = "musl")]
 #[global_allocator]

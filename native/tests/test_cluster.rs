@@ -10,15 +10,15 @@ use std::{
 };
 
 use kafka_lab::{
-    admin,
+    client::{admin, clients},
     testing::{Action, NodeId, TestCluster},
 };
-use lab_core::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
+use lab_protocol::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 
 fn produce(cluster: &TestCluster, value: &str) {
     let record =
         Action::Produce { producer: None, topic: "orders".into(), partition: None, key: None, value: value.into() };
-    admin::perform(cluster.bootstrap_servers(), record).unwrap();
+    clients::perform(cluster.bootstrap_servers(), record).unwrap();
 }
 
 /// Returns the leader's broker ID and the latest offset of partition `orders-0`.

@@ -20,7 +20,7 @@ fn main() {
     let document = web_sys::window().and_then(|window| window.document()).expect("a page has a document");
     let root = document.get_element_by_id("page").expect("index.html has an element for the page");
     let Some(catalog) = state::library::embedded("catalog") else { return root.set_inner_html(NO_CATALOG) };
-    lab_lessons::install_catalog(catalog);
+    lab_lessons::course::catalog::install_catalog(catalog);
 
     base::focus::install();
 

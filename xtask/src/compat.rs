@@ -1,48 +1,32 @@
-//! `cargo xtask compat`: fails when a command, flag or public Rust path of a release has disappeared, when a new one is
-//! not listed, or when a release has no fixtures.
+//! `cargo xtask compat`: fails when a command or flag of a release has disappeared, when a new one is not listed, or when
+//! a release has no fixtures.
 //!
-//! The released names are listed in `xtask/compat/`. Each line is `OWNER: NAME NAME ...`, where the owner is a command, a
-//! module or a type.
-//!
-//! # Rename a public item
-//!
-//! 1. Rename the item and its uses.
-//! 2. Keep the old name, marked `#[deprecated(since = "...", note = "renamed to ...")]`:
-//!
-//!    - A type, function, constant or module in `core`: If `core/src/released` lists it, a `pub use ... as` in its
-//!      module there.
-//!    - A method in `core`: A `renamed!` line in its crate's file, such as `core/server/src/deprecated.rs`.
-//!    - An item of `lessons` or `native`: `lessons/src/deprecated.rs` or `native/src/paths.rs`; for a method,
-//!      `native/src/deprecated.rs`.
-//!
-//!    A public field cannot have an alias, so keep its name. Keep serialized names too, because links, recordings and
-//!    `--json` output use them.
-//! 3. Run `cargo xtask compat --add`, and add a line to the changelog.
+//! Each line of `xtask/compat/commands.txt` is `COMMAND: NAME NAME ...`.
 
 mod commands;
 mod fixtures;
 mod lessons;
 mod record;
-mod rust;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::{Path, PathBuf},
+    path::Path,
 };
 
 use anyhow::{Context, Result, bail, ensure};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Public names grouped by what contains them: the flags and subcommands of a command, or the members of a Rust module
-/// or type.
+/// The list of released names.
+const LIST: &str = "xtask/compat/commands.txt";
+
+/// The flags and subcommands of each command.
 type Names = BTreeMap<String, BTreeSet<String>>;
 
-/// Runs `cargo xtask compat`, which fails if a CLI command, flag or public Rust path of an earlier release no longer
-/// exists.
+/// Runs `cargo xtask compat`.
 ///
-/// With `--add`, it instead adds the current names to the lists in `xtask/compat`. `--record` also writes this
-/// version's fixtures, and marks it as released.
+/// With `--add`, it instead adds the current names to [`LIST`]. `--record` also writes this version's fixtures, and marks
+/// it as released.
 pub fn compat(args: &[String]) -> Result<()> {
     let build = || crate::lab::build_for_clients(crate::lab::Build::Checked);
     match args {
@@ -54,42 +38,28 @@ pub fn compat(args: &[String]) -> Result<()> {
 }
 
 fn add_names(binary: &Path) -> Result<()> {
-    for (list, names) in current(binary)? {
-        let mut all = read(&list)?;
-        for (owner, names) in names {
-            all.entry(owner).or_default().extend(names);
-        }
-        std::fs::write(list, print(&all))?;
+    let mut all = listed()?;
+    for (command, names) in commands::names(binary)? {
+        all.entry(command).or_default().extend(names);
     }
-    Ok(())
+    Ok(std::fs::write(crate::root().join(LIST), print(&all))?)
 }
 
 pub fn check(binary: &Path) -> Result<()> {
     fixtures::check(&crate::root(), VERSION)?;
-    let (mut gone, mut new) = (Vec::new(), Vec::new());
-    for (list, names) in current(binary)? {
-        let listed = read(&list)?;
-        gone.extend(missing(&listed, &names));
-        new.extend(missing(&names, &listed));
-    }
+    let listed = listed()?;
+    let current = commands::names(binary)?;
+
+    let gone = missing(&listed, &current);
     ensure!(
         gone.is_empty(),
-        "released names have disappeared; keep each as a deprecated alias:\n  {}",
+        "released names have disappeared. If users gain from that, remove them from {LIST}, and give the upgrade step in \
+         the changelog:\n  {}",
         gone.join("\n  ")
     );
-    ensure!(
-        new.is_empty(),
-        "these names are new; make them private, or promise to keep them with `cargo xtask compat --add`:\n  {}",
-        new.join("\n  ")
-    );
+    let new = missing(&current, &listed);
+    ensure!(new.is_empty(), "these names are new; list them with `cargo xtask compat --add`:\n  {}", new.join("\n  "));
     Ok(())
-}
-
-/// Collects the current public names in two sets: the commands and flags of `binary`, and the public Rust paths. Each
-/// set comes with the path of the file that lists the released names to compare it with.
-fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
-    let list = |name: &str| crate::root().join("xtask/compat").join(name);
-    Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])
 }
 
 fn missing(released: &Names, current: &Names) -> Vec<String> {
@@ -98,13 +68,13 @@ fn missing(released: &Names, current: &Names) -> Vec<String> {
     all.filter(|(owner, name)| !is_present(owner, name)).map(|(owner, name)| format!("{owner}: {name}")).collect()
 }
 
-fn read(list: &Path) -> Result<Names> {
-    parse(&std::fs::read_to_string(list).with_context(|| format!("reading {}", list.display()))?)
+fn listed() -> Result<Names> {
+    parse(&std::fs::read_to_string(crate::root().join(LIST)).with_context(|| format!("reading {LIST}"))?)
 }
 
 fn parse(text: &str) -> Result<Names> {
     let line = |line: &str| {
-        let (owner, names) = line.split_once(": ").with_context(|| format!("expected `OWNER: NAME...`: {line}"))?;
+        let (owner, names) = line.split_once(": ").with_context(|| format!("expected `COMMAND: NAME...`: {line}"))?;
         Ok((owner.to_owned(), names.split(' ').map(str::to_owned).collect()))
     };
     text.lines().map(line).collect()
@@ -123,10 +93,10 @@ mod tests {
 
     #[test]
     fn removed_and_new_names_are_reported() {
-        let released = parse("lab up: --dir --port\na::B: new\n").unwrap();
-        let current = parse("lab up: --dir --host\na::C: new\n").unwrap();
-        assert_eq!(missing(&released, &current), ["a::B: new", "lab up: --port"]);
-        assert_eq!(missing(&current, &released), ["a::C: new", "lab up: --host"]);
+        let released = parse("lab up: --dir --port\nlab old: -h\n").unwrap();
+        let current = parse("lab up: --dir --host\nlab new: -h\n").unwrap();
+        assert_eq!(missing(&released, &current), ["lab old: -h", "lab up: --port"]);
+        assert_eq!(missing(&current, &released), ["lab new: -h", "lab up: --host"]);
         assert_eq!(parse(&print(&released)).unwrap(), released);
     }
 }

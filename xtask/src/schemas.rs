@@ -34,7 +34,7 @@ const JARS: [&str; 6] = [
     "kafka-share-coordinator",
 ];
 
-/// The fields that Kafka renamed after the lab had released them, as (the lab's name, Kafka's).
+/// The fields that the lab shows under their name in an earlier version of the message, as (the lab's name, Kafka's).
 const RENAMED: [(&str, &str); 1] = [("generation_id", "generation_id_or_member_epoch")];
 
 /// Checks that Kafka Lab's message definitions and configuration keys match Apache Kafka's, and fails on a mismatch.

@@ -5,5 +5,3 @@
 pub mod client;
 pub mod external;
 pub mod tool;
-
-mod deprecated;

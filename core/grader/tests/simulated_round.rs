@@ -2,24 +2,22 @@
 //! with a consumer that never fetches.
 
 use base64::{Engine, engine::general_purpose::STANDARD};
-use lab_core::{
-    sim::{Session, World},
-    wire::{
-        api::Request,
-        batch::BatchBuilder,
-        consumer_protocol::{self, ConsumerProtocolAssignment, TopicPartitions},
-        frame::{parse_response, request_parts},
-        join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
-        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
-        records::Records,
-        sync_group::{SyncGroupRequest, SyncGroupRequestAssignment},
-    },
-};
 use lab_grader::{
     Challenge,
     report::{EventKind, RoundReport, Verdict},
     simulated::{FromProgram, Next, Simulation, Stepped, ToProgram},
 };
+use lab_protocol::wire::{
+    api::Request,
+    batch::BatchBuilder,
+    consumer_protocol::{self, ConsumerProtocolAssignment, TopicPartitions},
+    frame::{parse_response, request_parts},
+    join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+    records::Records,
+    sync_group::{SyncGroupRequest, SyncGroupRequestAssignment},
+};
+use lab_sim::sim::{Session, World};
 
 fn write(line: &str) -> FromProgram {
     let ((key, value), mut batch) = (line.split_once(' ').unwrap(), BatchBuilder::new());

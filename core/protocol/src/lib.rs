@@ -10,5 +10,3 @@ pub mod features;
 pub mod release;
 pub mod security;
 pub mod wire;
-
-mod deprecated;

@@ -15,8 +15,8 @@
 //!    (also in `xtask/conformance/src/compare/errors.rs`), and the feature levels in `core/protocol/src/features.rs` and
 //!    `core/server/src/metadata/features.rs`. Update `KAFKA_BROKER` and `KAFKA_CONTROLLER` in
 //!    `core/protocol/src/wire/api.rs`.
-//! 4. Add a variant to `Release` in this file, and hide the new APIs and keys from the previous one. If a rule changes
-//!    what a node sends or writes, keep the old rule for the previous release, so that its recordings still replay.
+//! 4. Add a variant to `Release` in this file, and hide the new APIs and keys from the previous one. Keep no old rule
+//!    for its recordings, which replay only up to the first input that has a different outcome.
 //!    Gate new metadata records on their feature level, so that an existing cluster keeps its levels until it is
 //!    upgraded.
 //! 5. Record `core/testdata/answers` and `core/testdata/tools` again, as `core/tests/engine/answers/mod.rs` and

@@ -17,5 +17,3 @@ pub mod reply;
 pub mod stats;
 pub mod trace;
 pub mod view;
-
-mod deprecated;

@@ -19,6 +19,5 @@ pub mod share;
 pub mod transaction;
 
 mod authorizer;
-mod deprecated;
 mod quota;
 mod waiters;

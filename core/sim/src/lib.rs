@@ -9,5 +9,3 @@ pub mod goal;
 pub mod program;
 pub mod recording;
 pub mod sim;
-
-mod deprecated;

@@ -5,5 +5,3 @@
 pub mod disk;
 pub mod disposal;
 pub mod log;
-
-mod deprecated;

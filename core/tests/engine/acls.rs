@@ -1,12 +1,9 @@
 //! Tests of authorization in a simulated cluster with `StandardAuthorizer`. The ACLs are managed with `kafka-acls`.
 //! `cargo xtask compare --acls` checks the same rules against Apache Kafka.
 
-use lab_core::{
+use lab_common::id::NodeId;
+use lab_protocol::{
     acl::STANDARD_AUTHORIZER,
-    id::NodeId,
-    sim::{ExternalResponse, Scenario, World},
-    trace::{EventKind, SecurityEvent},
-    view::Action,
     wire::{
         api::Request,
         delete_groups::DeleteGroupsRequest,
@@ -27,6 +24,11 @@ use lab_core::{
         txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic},
     },
 };
+use lab_runtime::{
+    trace::{EventKind, SecurityEvent},
+    view::Action,
+};
+use lab_sim::sim::{ExternalResponse, Scenario, World};
 
 const BROKER: NodeId = NodeId(1);
 const CONTROLLER: NodeId = NodeId(101);
@@ -214,7 +216,7 @@ fn describe_quorum_is_forwarded_with_the_principal_of_the_client() {
         ErrorCode::from_code(cluster.call_as_alice(BROKER, 1, &DescribeQuorumRequest::default()).error_code)
     };
     assert_eq!(error(&mut cluster), ClusterAuthorizationFailed);
-    let denial = |event: &&lab_core::trace::Event| matches!(event.kind, EventKind::Security(_));
+    let denial = |event: &&lab_runtime::trace::Event| matches!(event.kind, EventKind::Security(_));
     assert_eq!(cluster.0.events_since(0).rfind(denial).map(|event| event.node), Some(CONTROLLER));
     cluster.allow_alice("--cluster --operation Describe");
     assert_eq!(error(&mut cluster), ErrorCode::None);

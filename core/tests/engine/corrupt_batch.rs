@@ -2,18 +2,16 @@
 
 use bytes::{Bytes, BytesMut};
 
-use lab_core::{
-    client::ClientConfig,
-    id::{NodeId, TopicPartition},
-    sim::{ExternalResponse, Scenario, TopicSpec, World},
-    view::ConsumerView,
-    wire::{
-        batch::{Batch, BatchBuilder, BatchHeader, Codec, HEADER_LEN, LOG_OVERHEAD},
-        frame,
-        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
-        records::Records,
-    },
+use lab_client::client::ClientConfig;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::{
+    batch::{Batch, BatchBuilder, BatchHeader, Codec, HEADER_LEN, LOG_OVERHEAD},
+    frame,
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+    records::Records,
 };
+use lab_runtime::view::ConsumerView;
+use lab_sim::sim::{ExternalResponse, Scenario, TopicSpec, World};
 
 /// Builds a gzip batch of three records, in which the second record has an invalid length. Like Apache Kafka, the
 /// broker accepts it, because it does not check record lengths in compressed batches. A consumer cannot read past that

@@ -3,14 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use lab_core::{
-    id::NodeId,
-    machine::Time,
+use lab_common::id::NodeId;
+use lab_protocol::wire::{describe_log_dirs::DescribeLogDirsRequest, frame, records::Records};
+use lab_runtime::{machine::Time, trace::EventKind, view::Action};
+use lab_sim::{
     recording::Recording,
     sim::{ExternalResponse, Scenario, Session, World},
-    trace::EventKind,
-    view::Action,
-    wire::{describe_log_dirs::DescribeLogDirsRequest, frame, records::Records},
 };
 
 /// Types `line` in the console, and returns the command's output.

@@ -1,11 +1,8 @@
 //! Determinism: a seed always yields the same hash, regardless of tracing, checking, forking, rewinding or replay.
 
-use lab_core::{
-    id::NodeId,
-    machine::Time,
-    sim::{Scenario, Session, World, timeline::Timeline, visible},
-    view::Action,
-};
+use lab_common::id::NodeId;
+use lab_runtime::{machine::Time, view::Action};
+use lab_sim::sim::{Scenario, Session, World, timeline::Timeline, visible};
 
 fn ms(ms: u64) -> Time {
     Time::from_ms(ms)

@@ -5,18 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_core::{
-    command::admin,
+use lab_common::id::NodeId;
+use lab_protocol::{
     config::{
         NodeConfig, fields,
         table::{self, Scope, Update},
     },
-    id::NodeId,
-    metadata::{configs::without_effect, image::MetadataImage},
-    replica::settings::Settings,
-    sim::{ExternalResponse, Scenario, TopicSpec, World},
-    trace::EventKind,
-    view::{Action, RemoteStorageFault},
     wire::{
         api::Request,
         api_versions::ApiVersionsRequest,
@@ -33,6 +27,16 @@ use lab_core::{
         share_group_heartbeat::ShareGroupHeartbeatRequest,
     },
 };
+use lab_runtime::{
+    command::admin,
+    trace::EventKind,
+    view::{Action, RemoteStorageFault},
+};
+use lab_server::{
+    metadata::{configs::without_effect, image::MetadataImage},
+    replica::settings::Settings,
+};
+use lab_sim::sim::{ExternalResponse, Scenario, TopicSpec, World};
 
 type Properties = &'static [(&'static str, &'static str)];
 /// A function that exercises the test cluster, for example by producing records, and returns its observations as text.

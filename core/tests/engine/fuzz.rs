@@ -3,7 +3,7 @@
 //!
 //! A seed's run changes with the generator, so a regression belongs in a scripted test (`core/testdata/sim`) instead.
 
-use lab_core::sim::fuzz;
+use lab_sim::sim::fuzz;
 
 #[test]
 fn invariants_hold_in_the_sandbox() {

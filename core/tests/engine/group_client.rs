@@ -1,11 +1,11 @@
 //! Tests group assignment in a simulated cluster as members join, leave and crash.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     machine::Time,
-    sim::{Scenario, World},
     view::{Action, GroupState, GroupView},
 };
+use lab_sim::sim::{Scenario, World};
 
 const A: NodeId = NodeId(1101);
 const C: NodeId = NodeId(1103);

@@ -1,9 +1,7 @@
 //! The lag status of a simulated group, as the page judges it.
 
-use lab_core::{
-    metrics::{LagHistory, LagStatus},
-    sim::{Scenario, World, read_action},
-};
+use lab_runtime::metrics::{LagHistory, LagStatus};
+use lab_sim::sim::{Scenario, World, read_action};
 
 /// Returns the successive statuses of the group `billing`, when `actions` happen at 40 s.
 fn statuses(scenario: &str, actions: &[&str]) -> Vec<Option<LagStatus>> {

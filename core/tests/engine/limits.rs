@@ -1,19 +1,21 @@
 //! Expressions, scenarios, links and topologies beyond their limits are rejected with a reason, and a runaway world halts
 //! (`docs/reference/limits.md`).
 
-use lab_core::{
-    goal::{Evidence, Expr, Scope, Value},
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    api::Request,
+    find_coordinator::FindCoordinatorRequest,
+    frame,
+    records::Records,
+    streams_group_heartbeat::{StreamsGroupHeartbeatRequest, Subtopology, TaskIds, Topology},
+};
+use lab_runtime::{
     machine::Time,
-    sim::{Draft, ExternalResponse, LinkError, Scenario, Session, World, timeline::Timeline},
     view::{Action, ClusterView},
-    wire::{
-        api::Request,
-        find_coordinator::FindCoordinatorRequest,
-        frame,
-        records::Records,
-        streams_group_heartbeat::{StreamsGroupHeartbeatRequest, Subtopology, TaskIds, Topology},
-    },
+};
+use lab_sim::{
+    goal::{Evidence, Expr, Scope, Value},
+    sim::{Draft, ExternalResponse, LinkError, Scenario, Session, World, timeline::Timeline},
 };
 
 fn eval(text: &str) -> Result<Value, String> {

@@ -1,10 +1,8 @@
 //! A scenario's setting takes effect or gets a warning, wherever it stands among the statements.
 
-use lab_core::{
-    config::table::{self, Scope},
-    sim::{Draft, Scenario, Session, World, write},
-    view::{Action, PartitionView},
-};
+use lab_protocol::config::table::{self, Scope};
+use lab_runtime::view::{Action, PartitionView};
+use lab_sim::sim::{Draft, Scenario, Session, World, write};
 
 fn warnings(text: &str) -> Vec<String> {
     Scenario::parse(text).unwrap_or_else(|why| panic!("{text}: {why}")).warnings()

@@ -1,11 +1,9 @@
 //! Every admin tool that needs a coordinator, a leader or all brokers finishes when that broker is killed, before the
 //! tool starts or while it runs.
 
-use lab_core::{
-    id::NodeId,
-    sim::{Scenario, World},
-    view::Action,
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::Action;
+use lab_sim::sim::{Scenario, World};
 
 /// Broker 1 leads every partition, and is therefore every coordinator.
 const SETUP: [&str; 8] = [

@@ -8,7 +8,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::wire::{
+use lab_protocol::wire::{
     annotate::{FrameKind, annotate},
     api::ApiKey,
     header::{RequestHeader, ResponseHeader},

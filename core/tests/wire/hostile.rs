@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_core::wire::{annotate, api::ApiKey, frame, message::Message, schema::Schema};
+use lab_protocol::wire::{annotate, api::ApiKey, frame, message::Message, schema::Schema};
 
 use crate::{memory::peak, messages::for_each_message, mutate::mutate, random};
 
@@ -121,7 +121,7 @@ fn hostile_frames_are_rejected_or_annotated_as_far_as_they_can_be_read() {
 
 #[test]
 fn hostile_batches_are_annotated_to_the_end() {
-    use lab_core::wire::batch::BatchBuilder;
+    use lab_protocol::wire::batch::BatchBuilder;
     let mut rng = Rng::with_seed(4);
     for round in 0..5_000 {
         let mut builder = BatchBuilder::new();

@@ -269,7 +269,7 @@ macro_rules! for_each_message {
         }
     };
     (@list $visit:ident $($module:ident::$ours:ident $(= $theirs:ident)?;)*) => {
-        $($visit!(lab_core::wire::$module::$ours $(, kafka_protocol::messages::$theirs)?);)*
+        $($visit!(lab_protocol::wire::$module::$ours $(, kafka_protocol::messages::$theirs)?);)*
     };
 }
 pub(crate) use for_each_message;

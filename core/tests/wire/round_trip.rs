@@ -3,10 +3,8 @@
 use bytes::{Bytes, BytesMut};
 use fastrand::Rng;
 use kafka_protocol::protocol::{Decodable, Encodable, Message as TheirMessage};
-use lab_core::{
-    machine::Part,
-    wire::{annotate, message::Message, records::Records},
-};
+use lab_protocol::wire::{annotate, message::Message, records::Records};
+use lab_runtime::machine::Part;
 
 use crate::{messages::for_each_message, random};
 
@@ -32,7 +30,7 @@ fn ours<M: Message>(mut each: impl FnMut(i16, &Bytes)) {
 
 /// Annotates `bytes` field by field as a message of `schema`, and returns how many bytes precede the first part that
 /// cannot be decoded. Asserts that the annotations have no gaps or overlaps.
-fn annotated_len(schema: &'static lab_core::wire::schema::Schema, version: i16, bytes: &Bytes) -> usize {
+fn annotated_len(schema: &'static lab_protocol::wire::schema::Schema, version: i16, bytes: &Bytes) -> usize {
     let mut at = 0;
     for note in annotate::annotate_message(schema, version, bytes) {
         if ["unreadable", "unknown", "left over"].contains(&note.kind) && !note.path.ends_with("tags") {
@@ -95,14 +93,14 @@ fn defaults_round_trip_in_every_version() {
 
 #[test]
 fn record_data_is_neither_copied_in_nor_out() {
-    use lab_core::wire::produce::*;
+    use lab_protocol::wire::produce::*;
     let data = Bytes::from(vec![7; 1000]);
     let records = Records::Parts(vec![Part::Bytes(data.slice(..400)), Part::Bytes(data.slice(400..))]);
     let partition_data = vec![PartitionProduceData { index: 3, records }];
     let topic_data = vec![TopicProduceData { partition_data, ..TopicProduceData::default() }];
     let request = ProduceRequest { topic_data, ..ProduceRequest::default() };
     for version in ProduceRequest::versions() {
-        let parts = lab_core::wire::frame::request_parts(version, 1, "p", &request);
+        let parts = lab_protocol::wire::frame::request_parts(version, 1, "p", &request);
         let places: Vec<_> = parts
             .iter()
             .map(|part| match part {
@@ -113,8 +111,8 @@ fn record_data_is_neither_copied_in_nor_out() {
         assert!(places.contains(&data.as_ptr()) && places.contains(&data[400..].as_ptr()));
 
         let frame = Records::Parts(parts).bytes();
-        let (_, body) = lab_core::wire::frame::parse_request(&frame).unwrap();
-        let back: ProduceRequest = lab_core::wire::frame::decode_body(version, &body).unwrap();
+        let (_, body) = lab_protocol::wire::frame::parse_request(&frame).unwrap();
+        let back: ProduceRequest = lab_protocol::wire::frame::decode_body(version, &body).unwrap();
         let Records::Bytes(bytes) = &back.topic_data[0].partition_data[0].records else { panic!("no data") };
         assert_eq!(bytes, &data);
         assert!(frame.as_ptr_range().contains(&bytes.as_ptr()));
@@ -124,7 +122,7 @@ fn record_data_is_neither_copied_in_nor_out() {
 /// Kafka reads a missing tag as an empty struct, so a member of the consumer protocol must be stored with an explicit null.
 #[test]
 fn a_null_struct_in_a_tagged_field_is_written_as_zero() {
-    use lab_core::wire::consumer_group_records::ConsumerGroupMemberMetadataValue as Member;
+    use lab_protocol::wire::consumer_group_records::ConsumerGroupMemberMetadataValue as Member;
     let member = Member { classic_member_metadata: None, ..Default::default() };
     let bytes = member.to_bytes(0).unwrap();
     // One tagged field: tag 0, one byte, null.

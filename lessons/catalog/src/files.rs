@@ -27,11 +27,12 @@ pub fn list(directory: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
-/// Returns the directory of the lesson `name`, for the `course.toml` in `root`. A lesson that was written for release
-/// 0.5.0 or earlier is beside that file, and any other in `course/`.
+/// Returns the directory of the lesson `name`, for the `course.toml` in `root`. It is beside that file, or else
+/// in `course/`.
 pub fn lesson_directory(root: &Path, name: &str) -> PathBuf {
     let beside = root.join(name);
-    if beside.join("lesson.toml").is_file() { beside } else { root.join("course").join(name) }
+    let nested = root.join("course").join(name);
+    if nested.is_dir() && !beside.join("lesson.toml").is_file() { nested } else { beside }
 }
 
 /// Reads a text file without its byte order mark, and with Unix line ends.

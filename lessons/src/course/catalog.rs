@@ -73,15 +73,3 @@ fn listing(design: &'static lab_catalog::Design) -> Listing {
 fn leak(texts: &'static [String]) -> &'static [&'static str] {
     Vec::from_iter(texts.iter().map(String::as_str)).leak()
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::course::library::{RELEASED_LIST, RELEASED_LISTINGS};
-
-    #[test]
-    fn the_released_constants_have_the_same_entries() {
-        assert_eq!(course_entries(), RELEASED_LIST);
-        assert_eq!(listings(), RELEASED_LISTINGS);
-    }
-}

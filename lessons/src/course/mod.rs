@@ -2,9 +2,9 @@
 //!
 //! `docs/reference/course-files.md` describes the format.
 
-pub(crate) mod catalog;
+pub mod catalog;
 pub mod glossary;
-pub(crate) mod library;
+pub mod library;
 pub mod merged;
 
 use std::{
@@ -183,18 +183,10 @@ pub fn modules() -> Vec<Module> {
 pub fn open(folder: &Path) -> io::Result<()> {
     let modules = read(&std::fs::read_to_string(folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
-        library::replace(library::LessonFiles::open(&lesson_directory(folder, lesson))?);
+        library::replace(library::LessonFiles::open(&lab_catalog::files::lesson_directory(folder, lesson))?);
     }
     *LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modules);
     Ok(())
-}
-
-/// Returns the directory of the lesson `name`, for the `course.toml` in `root`. It is beside that file, as up to release
-/// 0.5.0, or else in `course/`.
-pub fn lesson_directory(root: &Path, name: &str) -> PathBuf {
-    let beside = root.join(name);
-    let nested = root.join(DIRECTORY).join(name);
-    if nested.is_dir() && !beside.join("lesson.toml").is_file() { nested } else { beside }
 }
 
 /// Returns the directory of the `course.toml` to which the lesson in `directory` belongs, if there is one.

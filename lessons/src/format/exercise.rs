@@ -7,7 +7,6 @@ use lab_common::sorted::SortedMap;
 use serde::Deserialize;
 use toml::Spanned;
 
-pub use crate::deprecated::exercise::*;
 use crate::{
     course::library::EXERCISES,
     format::{

@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-pub use crate::deprecated::coverage::*;
 use crate::{
     course::library::lessons,
     interview::{

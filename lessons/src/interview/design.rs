@@ -33,9 +33,6 @@ pub struct Listing {
     pub terms: &'static [&'static str],
 }
 
-#[deprecated(since = "0.6.0", note = "use `listings`")]
-pub const LISTINGS: &[Listing] = crate::course::library::RELEASED_LISTINGS;
-
 /// A system-design exercise. The learner designs a Kafka deployment by picking one option for each of the `choices`.
 /// The simulator then runs that design under injected faults, and checks the `requirements`.
 ///

@@ -14,7 +14,6 @@ use lab_sim::sim::{Scenario, Session, World};
 use serde::{Deserialize, Serialize};
 
 pub use self::selection::{question_count, select};
-pub use crate::deprecated::interview::*;
 use crate::{
     course::library,
     format::{
@@ -28,8 +27,6 @@ use crate::{
 /// The interview durations that the learner can choose from, in minutes. A question with its follow-up takes about a
 /// minute and a half.
 pub const MINUTES: [usize; 3] = [5, 12, 30];
-#[deprecated(since = "0.2.0", note = "the number of questions follows from `InterviewOptions::minutes`")]
-pub const QUESTIONS: usize = 8;
 /// The interview difficulty levels, each as (letter used in question files, display name).
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
 /// How long the cluster keeps running between the end of a lesson's scripted solution and the practice interview
@@ -187,19 +184,6 @@ impl Round {
         });
         Self { first: item(lesson, template, lesson.scenario.clone(), seed, None), second }
     }
-}
-
-/// Returns the follow-up to `original` in a practice job interview: the same question with one cluster setting changed. If
-/// the lesson has no such variant, returns its next quiz question.
-///
-/// Returns `None` if `original` is not from `lesson`.
-#[deprecated(since = "0.2.0", note = "use `Round::of`")]
-pub fn follow_up(lesson: &Lesson, original: &Item) -> Option<Item> {
-    let at = lesson.quizzes.iter().position(|template| template.name == original.quiz)?;
-    Round::of(lesson, &lesson.quizzes[at], original.seed).second.or_else(|| {
-        let next = &lesson.quizzes[(at + 1) % lesson.quizzes.len()];
-        Some(item(lesson, next, lesson.scenario.clone(), original.seed, Some("Staying with this cluster:".into())))
-    })
 }
 
 pub(crate) fn item(lesson: &Lesson, template: &Template, scenario: String, seed: u64, says: Option<String>) -> Item {

@@ -4,5 +4,5 @@ pub mod cause;
 pub mod cluster_quiz;
 pub(crate) mod output;
 pub mod quiz;
-pub(crate) mod reply;
-pub(crate) mod stand_in;
+pub mod reply;
+pub mod stand_in;

@@ -8,7 +8,7 @@ use lab_sim::{
 };
 use thiserror::Error;
 
-pub use crate::{deprecated::quiz::*, run::fork::Reveal};
+pub use crate::run::fork::Reveal;
 use crate::{
     format::{
         fill::Variables,

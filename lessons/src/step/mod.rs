@@ -35,7 +35,6 @@ pub use self::{
     surroundings::{Actor, Leg, Link, LinkKind, Surroundings},
     text::{Captions, fields, named_values},
 };
-pub use crate::deprecated::step::*;
 use crate::format::{
     diagnostic::Diagnostic,
     fill::Variables,

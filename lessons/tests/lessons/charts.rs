@@ -3,9 +3,10 @@
 use std::{collections::BTreeMap, rc::Rc};
 
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles, lesson, step,
+    course::library::{FOLDERS, LessonFiles, lesson},
+    format::model::Lesson,
     step::{
-        StepRun,
+        self, StepRun,
         picture::{Band, Body, StateColour, Tone, Traffic},
         scheduler::StepScheduler,
     },

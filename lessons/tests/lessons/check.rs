@@ -2,8 +2,9 @@
 //! misbehaving simulator. The command itself validates the real lessons.
 
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles,
-    check::{self, Effort},
+    authoring::check::{self, Effort},
+    course::library::{FOLDERS, LessonFiles},
+    format::model::Lesson,
 };
 
 const fn once(seeds: u64) -> Effort {
@@ -102,7 +103,7 @@ fn the_lessons_of_releases_still_load() {
         assert_eq!(lesson.has_scenes(), !matches!(release, "0.1.0" | "0.2.0"), "{release}");
         assert!(!lesson.goals.is_empty(), "{release}");
         let exercise = std::fs::read_to_string(path.join("exercise.toml")).ok();
-        let checked = lab_lessons::exercise::check(&lesson, exercise.as_deref());
+        let checked = lab_lessons::format::exercise::check(&lesson, exercise.as_deref());
         assert_eq!(checked.map(|exercise| exercise.is_some()).ok(), Some(exercise.is_some()), "{release}");
         releases.push(release.to_owned());
     }
@@ -112,7 +113,7 @@ fn the_lessons_of_releases_still_load() {
 #[test]
 fn only_an_incident_states_its_minutes() {
     let lesson = Lesson::read(&broken("lesson.toml", "minutes = 8", "")).expect("the minutes are optional");
-    assert_eq!(Some(lesson.minutes), lab_lessons::entry("kill-the-leader").map(|entry| entry.minutes));
+    assert_eq!(Some(lesson.minutes), lab_lessons::course::library::entry("kill-the-leader").map(|entry| entry.minutes));
     let incident = broken_in(folder("incident-order"), "lesson.toml", "minutes = ", "# minutes = ");
     let problems = check::check(&incident, once(0)).troubles;
     assert!(problems.iter().any(|it| it.contains("the incident has no duration")), "{problems:?}");

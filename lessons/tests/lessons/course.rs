@@ -1,11 +1,16 @@
 //! The learning paths with their times and chapters, and the names of merged lessons.
 
-use lab_core::sim::{Scenario, World};
 use lab_lessons::{
-    Entry, FOLDERS, Lesson,
-    course::{self, CORE, INTERVIEW, LearningPath},
-    course_entries, coverage, entry, interview, lesson, merged,
+    course::{
+        self, CORE, INTERVIEW, LearningPath,
+        catalog::course_entries,
+        library::{Entry, FOLDERS, entry, lesson},
+        merged,
+    },
+    format::model::Lesson,
+    interview::{self, coverage},
 };
+use lab_sim::sim::{Scenario, World};
 
 fn path(name: &str) -> &'static LearningPath {
     course::path(name).expect("the path exists")
@@ -26,17 +31,17 @@ fn the_paths_take_the_times_that_their_titles_promise() {
 
 #[test]
 fn a_lesson_begins_on_a_real_cluster_once_every_leader_has_reported() {
-    for lesson in lab_lessons::lessons().into_iter().filter(|lesson| lesson.native) {
+    for lesson in course::library::lessons().into_iter().filter(|lesson| lesson.native) {
         let mut world = World::new(Scenario::parse(&lesson.scenario).expect("a scenario"), lesson.seed);
         world.run_until(lesson.begins_at);
         let mut view = world.view();
-        assert!(lab_lessons::Progress::begin(&lesson, &view).knows(&lesson), "{}", lesson.name);
+        assert!(lab_lessons::run::progress::Progress::begin(&lesson, &view).knows(&lesson), "{}", lesson.name);
 
         // This lesson stores the end offset of each partition in a list.
         if lesson.name == "keys" {
             let brokers = view.nodes.iter_mut().filter_map(|node| node.broker.as_mut());
             brokers.for_each(|broker| broker.replicas.retain(|replica| replica.name.partition != 2));
-            assert!(!lab_lessons::Progress::begin(&lesson, &view).knows(&lesson));
+            assert!(!lab_lessons::run::progress::Progress::begin(&lesson, &view).knows(&lesson));
         }
     }
 }
@@ -96,7 +101,7 @@ fn assert_leads_to_a_lesson(line: &str) -> Lesson {
     let (old, names) = line.split_once(": ").expect("a lesson");
     let (steps, questions) = names.split_once(" |").expect("steps and questions");
     let (current, entry) = (lesson(old).expect(old), entry(old).expect(old));
-    assert!(current.name == entry.name && lab_lessons::is_loaded(old), "{old}");
+    assert!(current.name == entry.name && course::library::is_loaded(old), "{old}");
     for step in steps.split(' ') {
         assert!(entry.step_index(merged::step(old, step)).is_some(), "{old}: add the step {step} to merged.toml");
     }
@@ -108,7 +113,7 @@ fn assert_leads_to_a_lesson(line: &str) -> Lesson {
 
 #[test]
 fn the_merged_file_names_only_current_steps_and_questions() {
-    for lesson in lab_lessons::lessons() {
+    for lesson in course::library::lessons() {
         assert_eq!(merged::check(&lesson, merged::text(&lesson.name).unwrap_or_default()), []);
     }
 
@@ -168,14 +173,14 @@ fn the_actions_of_an_offer_count_as_one_move() {
         let lesson = lesson(&format!("incident-{name}")).expect("an incident");
         let mut world = World::new(Scenario::parse(&lesson.scenario).expect("a scenario"), lesson.seed);
         world.run_until(lesson.begins_at);
-        let progress = lab_lessons::Progress::begin(&lesson, &world.view());
+        let progress = lab_lessons::run::progress::Progress::begin(&lesson, &world.view());
         assert_eq!(lesson.fewest_moves(&progress.variables(&lesson)), moves, "{name}");
     }
 }
 
 #[test]
 fn what_is_simplified_is_a_list() {
-    for lesson in lab_lessons::lessons() {
+    for lesson in course::library::lessons() {
         let first = lesson.words.paragraphs("simplified").first();
         assert!(first.is_none_or(|text| text.starts_with("- ")), "{}: {first:?}", lesson.name);
     }

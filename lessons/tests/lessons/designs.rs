@@ -2,8 +2,8 @@
 
 use std::{fs, path::Path};
 
-use lab_core::sim::Scenario;
-use lab_lessons::design::{Exercise, Report, Trial, listings};
+use lab_lessons::interview::design::{Exercise, Report, Trial, listings};
+use lab_sim::sim::Scenario;
 
 fn exercises() -> Vec<(&'static str, Exercise)> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("designs");

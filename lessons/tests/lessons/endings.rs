@@ -1,7 +1,11 @@
 //! Tests that a prediction's picture does not depend on its outcome, and that "Show me" starts without earlier faults.
 
-use lab_core::view::ProcessState;
-use lab_lessons::{Lesson, LessonFiles, lesson, step, step::StepRun};
+use lab_lessons::{
+    course::library::{LessonFiles, lesson},
+    format::model::Lesson,
+    step::{self, StepRun},
+};
+use lab_runtime::view::ProcessState;
 
 const PREDICTION: &str = r#"
 [start]

@@ -4,10 +4,13 @@
 use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 use lab_lessons::{
-    answers, course_entries,
-    error_pages::{self, Advice, ErrorPage},
-    exercise::{self, Exercise},
-    pasted::{Recognizer, near},
+    course::catalog::course_entries,
+    format::exercise::{self, Exercise},
+    handbook::{
+        error_pages::{self, Advice, ErrorPage},
+        pasted::{Recognizer, near},
+    },
+    interview::answers,
 };
 
 /// The part of their pairs of words, in percent, from which two causes count as copies.

@@ -1,7 +1,10 @@
 //! The row of nodes: its votes, majorities, positions and wires follow the engine.
 
 use lab_common::id::NodeId;
-use lab_lessons::{lesson, step, step::picture::Body};
+use lab_lessons::{
+    course::library::lesson,
+    step::{self, picture::Body},
+};
 use lab_picture::{
     activity::Channel,
     nodes::{Contents, Nodes, Selection, WireState},

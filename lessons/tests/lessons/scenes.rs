@@ -1,7 +1,7 @@
 //! Tests of the scene-related lesson format, and of positions that learners saved before a lesson was rewritten.
 
-use lab_core::sim::Scenario;
-use lab_lessons::{Lesson, LessonFiles};
+use lab_lessons::{course::library::LessonFiles, format::model::Lesson};
+use lab_sim::sim::Scenario;
 
 /// Returns `kill-the-leader` as it was in release 0.4.0, when it had a scene.
 fn folder() -> LessonFiles {

@@ -3,12 +3,12 @@
 use std::{fs, path::Path};
 
 use lab_client::tool::block::{Shell, Step};
-use lab_core::sim::{Scenario, World};
 use lab_lessons::{
+    course::library::lesson,
     handbook::tasks::{self, Task},
-    lesson,
 };
 use lab_runtime::view::Action;
+use lab_sim::sim::{Scenario, World};
 
 const LEFT_OUT: &str = "...";
 const COMMAND_LIMIT_MS: u64 = 30_000;

@@ -10,6 +10,6 @@ pub(crate) mod listen;
 pub(crate) mod oauth;
 pub(crate) mod origin;
 pub mod properties;
-pub(crate) mod random;
+pub mod random;
 pub(crate) mod remote;
 pub(crate) mod tls;

@@ -182,7 +182,7 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
         println!("link: {link}");
     }
     println!("bootstrap: {}", status.bootstrap);
-    if let Some(page) = status.page_url() {
+    if let Some(page) = &status.page {
         println!("page: {page}");
     }
     if let Some(url) = status.schema_registry {

@@ -37,7 +37,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>, N: for<'a> FormatFields<'a> + 'stat
     }
 }
 
-/// Returns the name of a `module`'s logger: its public path, which does not name its layer.
+/// Returns the name of a `module`'s logger: its path without the layer.
 fn logger(module: &str) -> String {
     match module.splitn(3, "::").collect::<Vec<_>>()[..] {
         ["kafka_lab", "base" | "client" | "server" | "cluster", rest] => format!("kafka_lab::{rest}"),

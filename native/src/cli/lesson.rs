@@ -21,7 +21,18 @@ use std::{
 
 use clap::{Args, Subcommand};
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles, check, check::Rules, course, coverage, exercise, exercise::Exercise, merged, step,
+    authoring::check::{self, Rules},
+    course::{
+        self,
+        library::{FOLDERS, LessonFiles},
+        merged,
+    },
+    format::{
+        exercise::{self, Exercise},
+        model::Lesson,
+    },
+    interview::coverage,
+    step,
 };
 use lab_sim::{
     goal::{Words, vocabulary},
@@ -233,15 +244,6 @@ fn read_optional(directory: &Path, file: &str) -> Result<Option<String>, String>
     }
 }
 
-/// Returns the directory that `path` names. The former `lessons/NAME` leads to `lessons/course/NAME`.
-fn resolve(path: &str) -> PathBuf {
-    let path = Path::new(path);
-    match (path.parent(), path.file_name().and_then(|name| name.to_str())) {
-        (Some(root), Some(name)) => course::lesson_directory(root, name),
-        _ => path.to_owned(),
-    }
-}
-
 /// Returns the built-in lesson `name`, or the one that absorbed it.
 fn built_in_lesson(name: &str) -> Option<LessonFiles> {
     FOLDERS.iter().find(|folder| folder.name == merged::lesson(name)).copied()
@@ -335,12 +337,12 @@ fn check_native(args: &CheckArgs, directories: &[PathBuf], chosen: &[Lesson]) ->
 /// Returns the directory of the lesson with the path or name `name`. A name is also looked up in the checkout that
 /// contains the working directory.
 fn find_directory(name: &str) -> Option<PathBuf> {
-    let mut candidates = vec![resolve(name)];
+    let mut candidates = vec![PathBuf::from(name)];
     if let Ok(current) = env::current_dir()
         && !name.contains(std::path::is_separator)
     {
         let roots = current.ancestors().map(|ancestor| ancestor.join("lessons"));
-        candidates.extend(roots.map(|root| course::lesson_directory(&root, merged::lesson(name))));
+        candidates.extend(roots.map(|root| lab_catalog::files::lesson_directory(&root, merged::lesson(name))));
     }
 
     candidates.into_iter().find(|directory| directory.join("lesson.toml").is_file())

@@ -181,7 +181,6 @@ enum Command {
     /// Simulate many seeds with random faults and check every invariant
     Fuzz(fuzz::FuzzArgs),
     /// List the mutations that test the invariant checks
-    #[command(visible_alias = "zoo")]
     Mutations(mutations::MutationsArgs),
     /// List, write, show and validate lessons
     #[command(subcommand)]

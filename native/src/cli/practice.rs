@@ -10,7 +10,7 @@ use std::{
 };
 
 use clap::{Args, Parser, Subcommand, value_parser};
-use lab_lessons::exercise::{GET_KAFKA, contains};
+use lab_lessons::format::exercise::{GET_KAFKA, contains};
 
 use super::{Cli, DEV_BOOTSTRAP, DEV_DIR, faults, pair, schemas, up::check_config};
 use crate::{
@@ -224,7 +224,7 @@ fn up(dir: &Path, UpArgs { brokers, controllers, secure, tiered, config, schema_
     if let Some(url) = &status.schema_registry {
         println!("schema registry {url}");
     }
-    println!("page {}\nready bootstrap={}", status.page_url().unwrap_or_default(), status.bootstrap);
+    println!("page {}\nready bootstrap={}", status.page.unwrap_or_default(), status.bootstrap);
     Ok(())
 }
 

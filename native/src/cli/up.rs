@@ -192,7 +192,7 @@ impl UpArgs {
 
         node::check_ports(config)?;
         let Some(first) = self.metrics_port else { return Ok(()) };
-        endpoint::bind_metrics_on(self.metrics_host.as_deref(), metrics_port(first, config.node.node_id)?).map(drop)
+        endpoint::bind_metrics(self.metrics_host.as_deref(), metrics_port(first, config.node.node_id)?).map(drop)
     }
 }
 

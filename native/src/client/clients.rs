@@ -365,32 +365,6 @@ impl RunningConsumer {
     }
 }
 
-#[deprecated(since = "0.2.0", note = "use `RunningClient`")]
-impl RunningConsumer {
-    pub fn traced(
-        bootstrap: impl Into<Target>,
-        config: ConsumerConfig,
-        clock: Clock,
-        numbering: Numbering,
-    ) -> Outcome<Self> {
-        let mut outbox = Outbox::resume(config.id, numbering);
-        outbox.set_tracing(true);
-        Self::open(bootstrap, config, clock, outbox)
-    }
-
-    pub fn take_events(&self) -> Vec<Event> {
-        self.0.take_events()
-    }
-
-    pub fn tell(&self, command: ConsumerCommand) {
-        self.0.step(Input::Command(Command::Consumer(command)));
-    }
-
-    pub fn kill(self) -> Numbering {
-        self.0.numbering()
-    }
-}
-
 /// A producer, consumer or application from a simulator scenario, running against a real cluster. Besides the Kafka
 /// client, it runs the scenario's application logic, such as a consumer's poll loop.
 pub struct RunningClient(Running<Process>);

@@ -79,7 +79,10 @@ mod tests {
         let challenges = challenges().unwrap();
         assert_eq!(challenges.iter().map(|it| it.number).collect::<Vec<_>>(), Vec::from_iter(1..=13));
         for Challenge { name, lesson, task, rounds, browser, .. } in challenges {
-            assert!(lab_lessons::course_entries().iter().any(|entry| entry.name == lesson), "{name}: lesson {lesson}");
+            assert!(
+                lab_lessons::course::catalog::course_entries().iter().any(|entry| entry.name == lesson),
+                "{name}: lesson {lesson}"
+            );
             assert!(
                 rounds.iter().all(|round| task.contains(&format!("`{}`", round.name))),
                 "{name}: a round is not in the task"

@@ -27,7 +27,10 @@ pub use lab_grader::fault::RequestFault;
 
 use self::directory::Directory;
 pub(crate) use self::directory::own_directories;
-pub use crate::cluster::supervisor::faults::ActiveFault;
+pub use crate::cluster::supervisor::{
+    faults::ActiveFault,
+    status::{NodeStatus, QuorumStatus, Status},
+};
 use crate::{
     base::{
         failure::{Failure, Outcome},
@@ -37,8 +40,7 @@ use crate::{
     cluster::supervisor::{
         Handle, Message, credentials,
         faults::{FaultChange, ListedFault},
-        layout,
-        status::{self, Status},
+        layout, status,
         temporary::{Background, PlannedNode},
     },
     server::node::Ports,

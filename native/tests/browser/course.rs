@@ -47,10 +47,13 @@ async fn course_lists_lessons_with_their_states_and_paths() {
     page.reload().await;
     let resume = page.find("link", "Continue").await;
     assert_eq!(resume.call("function() { return this.hash; }").await, "#lesson=isr");
-    page.find("link", &format!("All {} lessons", lab_lessons::course_entries().len())).await.focus().await;
+    page.find("link", &format!("All {} lessons", lab_lessons::course::catalog::course_entries().len()))
+        .await
+        .focus()
+        .await;
     page.press("Enter").await;
     page.find("heading", "All lessons").await;
-    assert_eq!(page.eval(LESSON_LINKS).await, lab_lessons::course_entries().len());
+    assert_eq!(page.eval(LESSON_LINKS).await, lab_lessons::course::catalog::course_entries().len());
     for (lesson, state) in [("keys", "Done"), ("no-key", "Tested out"), ("isr", "In progress"), ("acks", "Not started")]
     {
         let row = page.text(&format!("nav a[href=\"#lesson={lesson}\"]")).await;

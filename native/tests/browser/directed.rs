@@ -7,7 +7,11 @@
 //! the picture must fit above the buttons. Each step is also played on a stepped clock: a record must be seen on its
 //! way into a log or lane. On a laptop and on a phone, that way must be short between rows, and elsewhere follow a wire.
 
-use lab_lessons::{Lesson, course, lessons, step};
+use lab_lessons::{
+    course::{self, library::lessons},
+    format::model::Lesson,
+    step,
+};
 
 use crate::{
     learner::{GOALS, Learner, PRIMARY, set_speed},
@@ -166,7 +170,7 @@ async fn a_callout_stands_at_its_subject_or_names_it() {
         page.goto(&server.url(&format!("/#lesson={lesson}"))).await;
         page.emulate_display(LAPTOP.0, LAPTOP.1, STILL).await;
         let learner = Learner::begin(&page, lesson, LAPTOP.0).await;
-        let steps = lab_lessons::lesson(lesson).expect("a lesson").steps;
+        let steps = lab_lessons::course::library::lesson(lesson).expect("a lesson").steps;
         let index = steps.iter().position(|it| it.name == step).expect("a step");
         for earlier in 0..index {
             learner.complete(earlier).await;

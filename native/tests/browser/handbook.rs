@@ -1,6 +1,6 @@
 //! The handbook in real Chromium: its pages, model answers, and the look-ups that a candidate is likely to try.
 
-use lab_lessons::{answers, handbook};
+use lab_lessons::{handbook, interview::answers};
 
 use crate::{course::type_text, page::Page, server::Server};
 

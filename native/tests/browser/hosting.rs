@@ -33,7 +33,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use lab_lessons::merged;
+use lab_lessons::course::merged;
 use serde_json::{Value, json};
 
 use crate::{

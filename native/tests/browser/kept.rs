@@ -19,8 +19,8 @@ use std::{
     path::PathBuf,
 };
 
-use lab_core::sim::Session;
-use lab_lessons::{Lesson, merged};
+use lab_lessons::{course::merged, format::model::Lesson};
+use lab_sim::sim::Session;
 use serde_json::{Value, json};
 
 use crate::{
@@ -53,7 +53,7 @@ pub async fn until_step(page: &Page, lesson: &str, step: &str) {
 }
 
 fn current_step(lesson: &str, step: &str) -> (Lesson, usize) {
-    let current = lab_lessons::lesson(lesson).expect(lesson);
+    let current = lab_lessons::course::library::lesson(lesson).expect(lesson);
     let index = current.steps.iter().position(|it| it.name == merged::step(lesson, step)).expect(step);
     (current, index)
 }

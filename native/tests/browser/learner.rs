@@ -1,11 +1,19 @@
 //! A scripted learner that takes any lesson by keyboard, finding each step's buttons by role and name.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_lessons::{
+    course::library::lesson,
+    format::{
+        line::Line,
+        model::{Lesson, Step, StepKind},
+    },
+    run::progress::Progress,
+    step,
+};
+use lab_runtime::{
     trace::Event,
     view::{Action, ClusterView},
 };
-use lab_lessons::{Lesson, Line, Progress, Step, StepKind, lesson, step};
 use serde_json::{Value, json};
 
 use crate::page::Page;

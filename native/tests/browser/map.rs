@@ -217,7 +217,7 @@ async fn every_button_takes_the_mouse_in_each_selection_and_incident() {
         }
     }
 
-    for incident in lab_lessons::course_entries().iter().filter(|lesson| lesson.boss) {
+    for incident in lab_lessons::course::catalog::course_entries().iter().filter(|lesson| lesson.boss) {
         page.goto(&server.url(&format!("/#lesson={}", incident.name))).await;
         page.wait_until_idle().await;
         if incident.name == "incident-offsets" {

@@ -1,9 +1,9 @@
 //! Every kind of lesson question, answered by keyboard on the interview page, and the way of an answer into the review.
 
 use lab_lessons::{
-    Kind,
+    course::library::{lesson, lessons},
     interview::{Round, prepare},
-    lesson, lessons, quiz,
+    questions::{quiz, reply::Kind},
 };
 use serde_json::json;
 
@@ -33,8 +33,8 @@ impl<'a> Candidate<'a> {
         let template = lesson.quiz(name).expect("its question");
         let (session, progress) =
             prepare(&lesson, &Round::of(&lesson, template, lesson.seed).first).expect("a cluster");
-        let mut world = lab_core::sim::World::new(
-            lab_core::sim::Scenario::parse(&session.scenario).expect("a scenario"),
+        let mut world = lab_sim::sim::World::new(
+            lab_sim::sim::Scenario::parse(&session.scenario).expect("a scenario"),
             session.seed,
         );
         for (at, action) in &session.actions {
@@ -101,7 +101,9 @@ async fn every_way_to_answer_works_by_keyboard() {
     // A number.
     for (more, expected) in [(3, "Not quite. You said: "), (0, "Correct")] {
         let candidate = Candidate::ask(&page, &server, "followers-pull/stands").await;
-        let lab_lessons::Reply::Number(right) = candidate.question.right() else { panic!("no number") };
+        let lab_lessons::questions::reply::Reply::Number(right) = candidate.question.right() else {
+            panic!("no number")
+        };
         candidate.write("Your number", &(right + more).to_string()).await;
         if more == 0 {
             page.reload().await;

@@ -1,6 +1,8 @@
 //! The Sandbox in real Chromium: editing a running cluster, reading an outage, and leaving without losing anything.
 
-use lab_core::{id::NodeId, machine::Time, sim::Session, view::Action};
+use lab_common::id::NodeId;
+use lab_runtime::{machine::Time, view::Action};
+use lab_sim::sim::Session;
 use serde_json::json;
 
 use crate::{page::Page, server::Server};

@@ -1,7 +1,9 @@
 //! Browser tests of rerunning a seed with another setting: both runs are shown, an invalid setting changes nothing, and
 //! the first run is kept.
 
-use lab_core::{id::NodeId, machine::Time, sim::Session, view::Action};
+use lab_common::id::NodeId;
+use lab_runtime::{machine::Time, view::Action};
+use lab_sim::sim::Session;
 
 use crate::{page::Page, server::Server};
 

@@ -3,7 +3,7 @@
 //!
 //! The stage `mutations` injects a bug into each area, and requires that the area's test fails.
 
-use lab_core::sim::script;
+use lab_sim::sim::script;
 
 macro_rules! scripts {
     ($($area:ident: $file:literal,)+) => {$(

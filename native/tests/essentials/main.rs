@@ -5,11 +5,11 @@
 mod answers;
 mod areas;
 
-use lab_core::sim::fuzz;
 use lab_lessons::{
-    FOLDERS,
-    check::{Effort, check},
+    authoring::check::{Effort, check},
+    course::library::FOLDERS,
 };
+use lab_sim::sim::fuzz;
 
 #[test]
 fn invariants_hold_under_random_faults() {

@@ -1,72 +1,44 @@
-//! Runs the examples in the manual of each earlier release, and compares their output with that release's.
+//! Runs the examples in the manual of the latest release, and compares their output with that release's.
 //!
 //! `released/VERSION.md` has each page's blocks under a heading. A `text` block lists lines that the block before it must
 //! print to standard output, in any order and with any spacing. In those, `*` stands for what differs between runs.
 //! `cargo xtask compat --record` writes the file, with the lines of the manual's own `text` blocks.
 
-use std::{collections::BTreeMap, fs, path::Path, sync::Mutex, thread};
+use std::{fs, path::Path, thread};
 
 use super::{Block, blocks, compact, has_namespaces, has_tool, missing_lines, run_page};
 
-/// The number of pages that run at a time. They mostly wait for their clusters.
-const THREADS: usize = 8;
-
 #[test]
-fn the_examples_of_each_release_print_what_they_printed() {
+fn the_examples_of_the_latest_release_print_what_they_printed() {
     if !has_namespaces() || !has_tool("kcat") {
         return;
     }
     let _alone = super::ALONE.lock();
 
-    // A page that several releases share runs once.
-    let mut pages = BTreeMap::<Vec<String>, Vec<Vec<Block>>>::new();
-    for version in include_str!("../../../xtask/compat/releases.txt").lines() {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/guides/released/{version}.md"));
-        for page in fs::read_to_string(file).unwrap().split("\n## ").skip(1) {
-            let name = page.lines().next().unwrap();
-            let blocks = blocks(&format!("{version}, {name}"), page);
-            pages.entry(blocks.iter().map(|it| it.script.clone()).collect()).or_default().push(blocks);
-        }
-    }
+    let version = include_str!("../../../xtask/compat/releases.txt").lines().last().unwrap();
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/guides/released/{version}.md"));
+    let text = fs::read_to_string(file).unwrap();
+    let pages = Vec::from_iter(text.split("\n## ").skip(1));
     assert!(!pages.is_empty());
 
-    let waiting = Mutex::new(pages.values());
-    let work = || {
-        let mut failures = Vec::new();
-        for copies in std::iter::from_fn(|| waiting.lock().unwrap().next()) {
-            match run_page(&copies[0]) {
-                Ok(printed) => failures.extend(
-                    copies
-                        .iter()
-                        .flat_map(|blocks| blocks.iter().zip(&printed))
-                        .filter_map(|(block, printed)| difference(block, printed)),
-                ),
-                Err(failure) => failures.push(failure),
+    let failures_of = |page: &str| {
+        let blocks = blocks(&format!("{version}, {}", page.lines().next().unwrap()), page);
+        match run_page(&blocks) {
+            Ok(printed) => {
+                blocks.iter().zip(&printed).filter_map(|(block, printed)| difference(block, printed)).collect()
             }
+            Err(failure) => vec![failure],
         }
-        failures
     };
-    let failures =
-        thread::scope(|scope| [work; THREADS].map(|it| scope.spawn(it)).map(|it| it.join().unwrap()).concat());
+    let failures = thread::scope(|scope| {
+        let running = Vec::from_iter(pages.into_iter().map(|page| scope.spawn(move || failures_of(page))));
+        Vec::from_iter(running.into_iter().flat_map(|page| page.join().unwrap()))
+    });
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-/// In a `line` of `lesson list`, replaces the name of an absorbed lesson with that of the lesson that continues it.
-fn with_current_lesson(line: String) -> String {
-    match line.strip_prefix("* ").and_then(|rest| rest.strip_suffix(" * min*")) {
-        Some(name) => format!("* {} * min*", lab_lessons::merged::lesson(name)),
-        None => line,
-    }
-}
-
-/// Updates a `line` that shows the preset rebalance delay, which was 0 up to release 0.7.0.
-fn with_current_preset(line: String) -> String {
-    line.replace("lab preset: group.initial.rebalance.delay.ms=0 ", "lab preset: group.initial.rebalance.delay.ms=100 ")
-}
-
 fn difference(block: &Block, printed: &str) -> Option<String> {
-    let expected = Vec::from_iter(block.output.lines().map(compact).map(with_current_lesson).map(with_current_preset));
-    let missing = missing_lines(&expected.join("\n"), printed);
+    let missing = missing_lines(&block.output, printed);
     (!missing.is_empty())
         .then(|| format!("{}: these lines are missing\n{}\n--- output\n{printed}", block.location, missing.join("\n")))
 }

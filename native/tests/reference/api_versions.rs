@@ -1,6 +1,7 @@
 //! The page of API versions, from the tables that the listeners use.
 
-use lab_core::{machine::Listener, wire::api::ApiKey};
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::machine::Listener;
 
 use crate::markdown::table;
 

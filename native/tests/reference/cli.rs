@@ -1,7 +1,7 @@
 //! The command reference, from clap's command tree and the help of Kafka's tools.
 
 use clap::{Arg, Command};
-use lab_core::tool::{catalog, is_storage_tool};
+use lab_client::tool::{catalog, is_storage_tool};
 
 use crate::{
     lab,

@@ -1,6 +1,6 @@
 //! The configuration reference, from the table of Kafka's keys.
 
-use lab_core::config::{
+use lab_protocol::config::{
     table::{ConfigKey, Scope, Update, keys},
     value::Limit,
 };

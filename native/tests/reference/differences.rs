@@ -1,6 +1,6 @@
 //! The page of differences from Apache Kafka, from `fidelity`.
 
-use lab_core::fidelity::{Area, Cause, in_area, response_differences};
+use lab_sim::fidelity::{Area, Cause, in_area, response_differences};
 
 use crate::markdown::{code_list, escape, table};
 

@@ -1,7 +1,7 @@
 //! The page of the errors that a fault can inject, and of the violations that a verdict can name.
 
-use lab_core::wire::{api::ApiKey, error::ErrorCode};
 use lab_grader::fault::FaultRule;
+use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
 
 use crate::{
     markdown::{code, code_list, table},

@@ -1,6 +1,6 @@
 //! The page of feature levels, from what a new cluster reports.
 
-use lab_core::metadata::features::level_name;
+use lab_server::metadata::features::level_name;
 
 use crate::{
     lab,

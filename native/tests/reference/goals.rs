@@ -1,6 +1,6 @@
 //! The reference of the goal language: every name of its vocabulary, with its description from `goal_terms.txt`.
 
-use lab_core::goal::{Expr, Words, vocabulary};
+use lab_sim::goal::{Expr, Words, vocabulary};
 
 use crate::markdown::{code, code_list, examples, table};
 

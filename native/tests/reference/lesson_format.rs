@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 
 use crate::{
     markdown::{code, code_list, escape, table},

@@ -1,10 +1,8 @@
 //! The reference of the scenario language, from the built-in scenarios and the settings of each kind of statement.
 
-use lab_core::{
-    client::SECURITY_SETTINGS,
-    config::table::{Scope, key},
-    sim::{Choice, Scenario, scenarios, write},
-};
+use lab_client::client::SECURITY_SETTINGS;
+use lab_protocol::config::table::{Scope, key};
+use lab_sim::sim::{Choice, Scenario, scenarios, write};
 
 use crate::markdown::{code, code_list, escape, examples, table};
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_core::sim::{Session, World};
+use lab_sim::sim::{Session, World};
 use syn::Item;
 
 use crate::{check_page, types::Types};

@@ -6,12 +6,12 @@ mod access;
 mod formats;
 mod groups;
 mod habits;
+mod imports;
 mod ledger;
 mod misreading;
 mod originals;
 mod permissions;
 mod records;
-mod released;
 mod resend;
 mod schemas;
 mod serializers;
@@ -25,7 +25,7 @@ use std::{
 };
 
 use lab_browse::{ApiError, Call, Connection, cluster::DescribeCluster, topics::CreateTopic};
-use lab_core::live::SessionInfo;
+use lab_runtime::live::SessionInfo;
 
 use crate::{lab, page};
 
@@ -41,7 +41,7 @@ pub struct Browser {
 
 /// Returns a name that no other test or run uses.
 pub fn unique(name: &str) -> String {
-    format!("{name}-{}", fastrand::Rng::with_seed(kafka_lab::node::random_u64()).u32(..))
+    format!("{name}-{}", fastrand::Rng::with_seed(kafka_lab::base::random::random_u64()).u32(..))
 }
 
 impl Browser {

@@ -291,7 +291,7 @@ fn run_every_command(cli: &Cli, quorum_leader: Option<i32>) {
         None => cli.fails("quorum describe", b"", &["ZooKeeper"]),
     }
 
-    let (_attached, handle) = kafka_lab::attach::Attached::new(&cli.0).unwrap();
+    let (_attached, handle) = kafka_lab::cluster::attach::Attached::new(&cli.0).unwrap();
     let view = handle.view.borrow().clone();
     assert_eq!(view.active_controller().unwrap().id.0, quorum_leader.unwrap_or(1));
     assert_eq!(view.groups()[0].committed[0].1, 3);

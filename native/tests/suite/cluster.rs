@@ -14,20 +14,18 @@ use std::{
     time::{Duration, Instant},
 };
 
-use kafka_lab::admin;
-use lab_core::{
-    sim::parse_action,
-    wire::{
-        api::Request,
-        batch::batches,
-        fetch::{FetchPartition, FetchRequest, FetchTopic},
-        frame,
-        records::Records,
-    },
+use kafka_lab::client::admin;
+use lab_protocol::wire::{
+    api::Request,
+    batch::batches,
+    fetch::{FetchPartition, FetchRequest, FetchTopic},
+    frame,
+    records::Records,
 };
+use lab_sim::sim::parse_action;
 use serde_json::Value;
 
-use kafka_lab::supervisor::layout::{ClusterSpec, Layout};
+use kafka_lab::cluster::supervisor::layout::{ClusterSpec, Layout};
 
 use crate::{
     lab::{self, Cluster, alive, free_ports, run, signal, stderr, until},

@@ -7,8 +7,8 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-use kafka_lab::admin::Client;
-use lab_core::wire::{
+use kafka_lab::client::admin::Client;
+use lab_protocol::wire::{
     batch::BatchBuilder,
     create_topics::{CreatableTopic, CreateTopicsRequest},
     fetch::{FetchPartition, FetchRequest, FetchTopic},

@@ -17,16 +17,13 @@ use std::{
     process::{Child, Command, Output, Stdio},
 };
 
-use lab_core::{
-    metadata::record::MetadataRecord,
-    raft::snapshot,
-    wire::{
-        batch::{BatchBuilder, ControlType, control_batch},
-        control_records::KRaftVersionRecord,
-        message::Message,
-        metadata_records::{ConfigRecord, FeatureLevelRecord},
-    },
+use lab_protocol::wire::{
+    batch::{BatchBuilder, ControlType, control_batch},
+    control_records::KRaftVersionRecord,
+    message::Message,
+    metadata_records::{ConfigRecord, FeatureLevelRecord},
 };
+use lab_server::{metadata::record::MetadataRecord, raft::snapshot};
 use rustix::fs::{FlockOperation, fcntl_lock, flock};
 
 use crate::lab::{self, free_ports, lab, run, signal, stderr, until};
@@ -163,7 +160,7 @@ fn a_copy_or_a_moved_directory_leaves_the_original_alone() {
     }
     drop(cluster);
     let config = original.join("node-1/server.properties");
-    assert_eq!(kafka_lab::node::read_config(&config).unwrap().node.rack.as_deref(), Some("r\\ä"));
+    assert_eq!(kafka_lab::server::node::read_config(&config).unwrap().node.rack.as_deref(), Some("r\\ä"));
 
     // Release 0.2.0 stored absolute paths, and did not escape them in server.properties.
     let node_dir = original.join("node-1").display().to_string();
@@ -171,7 +168,7 @@ fn a_copy_or_a_moved_directory_leaves_the_original_alone() {
     edit(&config, "log.dirs=data", &format!("log.dirs={node_dir}/data"));
     let before = contents(&original);
     copy("-r", &original, &copied);
-    let data_dir = kafka_lab::node::read_config(&copied.join("node-1/server.properties")).unwrap().data_dir;
+    let data_dir = kafka_lab::server::node::read_config(&copied.join("node-1/server.properties")).unwrap().data_dir;
     assert_eq!(data_dir, copied.canonicalize().unwrap().join("node-1/data"));
     let cluster = up(&copied, port, &[]);
     produce(port, "t", "two");

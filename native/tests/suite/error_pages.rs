@@ -10,7 +10,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use lab_lessons::error_pages::{self, ErrorPage, parts};
+use lab_lessons::handbook::error_pages::{self, ErrorPage, parts};
 use tempfile::TempDir;
 
 use crate::{clients, kafka::Kafka, lab, skip};

@@ -2,14 +2,10 @@
 //! producer snapshots, and the metadata log. Skipped, with the reason, if Java or Kafka's jars are missing.
 
 use bytes::Bytes;
-use kafka_lab::disk::FileDisk;
-use lab_core::{
+use kafka_lab::base::disk::FileDisk;
+use lab_common::id::{TopicPartition, Uuid};
+use lab_protocol::{
     assign::{Assignor, by_topic},
-    disk::Disk,
-    group::record::GroupRecord,
-    id::{TopicPartition, Uuid},
-    log::{Log, LogConfig},
-    metadata::record::MetadataRecord,
     wire::{
         batch::{BatchBuilder, Codec, ControlType, control_batch},
         consumer_protocol::{self, ConsumerProtocolAssignment},
@@ -18,6 +14,11 @@ use lab_core::{
         message::Message,
         metadata_records::{PartitionRecord, TopicRecord},
     },
+};
+use lab_server::{group::record::GroupRecord, metadata::record::MetadataRecord};
+use lab_storage::{
+    disk::Disk,
+    log::{Log, LogConfig},
 };
 
 use crate::kafka::Kafka;

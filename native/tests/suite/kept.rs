@@ -33,14 +33,12 @@ use std::{
     thread,
 };
 
-use kafka_lab::admin::Client;
-use lab_core::{
-    recording::Recording,
-    wire::{
-        api_versions::ApiVersionsRequest,
-        update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
-    },
+use kafka_lab::client::admin::Client;
+use lab_protocol::wire::{
+    api_versions::ApiVersionsRequest,
+    update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
 };
+use lab_sim::recording::Recording;
 use serde_json::Value;
 
 use crate::lab::{Cluster, run, signal, stderr, stdout, until};

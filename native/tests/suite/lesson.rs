@@ -57,7 +57,6 @@ fn a_name_selects_the_edited_files_or_else_the_built_in_lesson() {
 
     for (directory, name) in [
         (".", "keys"),
-        (".", "lessons/keys"),
         (".", "lessons/course/keys"),
         ("lessons", "keys"),
         ("lessons/course", "keys"),

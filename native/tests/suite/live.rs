@@ -7,14 +7,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
+use lab_protocol::wire::{
+    annotate::{FrameKind, annotate},
+    api::ApiKey,
+};
+use lab_runtime::{
     live::{ServerMessage, from_hex},
     trace::EventKind,
     view::{ConnectedClient, GroupState},
-    wire::{
-        annotate::{FrameKind, annotate},
-        api::ApiKey,
-    },
 };
 
 use crate::{
@@ -49,7 +49,7 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     // The first update is the full view: every node, every replica, and the records.
     page.until("the whole view", |page| {
         let view = page.view();
-        let tail = |b: &lab_core::view::BrokerView| b.replicas.iter().map(|r| r.tail.len()).sum::<usize>() == 50;
+        let tail = |b: &lab_runtime::view::BrokerView| b.replicas.iter().map(|r| r.tail.len()).sum::<usize>() == 50;
         (view.nodes.len() == 4 && view.nodes.iter().filter_map(|n| n.broker.as_ref()).filter(|b| tail(b)).count() == 3)
             .then_some(())
     });
@@ -83,7 +83,7 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     assert_eq!(page.until("the pause", |page| page.response(6)), None);
     page.until("broker 2 to be paused", |page| {
         let node = page.view().nodes.iter().find(|node| node.id.0 == 2)?;
-        (node.process == lab_core::view::ProcessState::Paused).then_some(())
+        (node.process == lab_runtime::view::ProcessState::Paused).then_some(())
     });
 }
 
@@ -194,14 +194,14 @@ fn attach_shows_a_cluster_by_asking() {
     page.until("its fencing", |page| page.happened.iter().any(fenced).then_some(()));
     page.until("the dead broker", |page| {
         let node = page.view().nodes.iter().find(|node| node.id.0 == leader)?;
-        (node.process == lab_core::view::ProcessState::Down).then_some(())
+        (node.process == lab_runtime::view::ProcessState::Down).then_some(())
     });
 
     // With no reachable broker, `attach` keeps running and shows every node as down.
     lab::signal(cluster.supervisor_pid(), "TERM");
     cluster.wait();
     page.until("nobody", |page| {
-        let down = |node: &lab_core::view::NodeView| node.process == lab_core::view::ProcessState::Down;
+        let down = |node: &lab_runtime::view::NodeView| node.process == lab_runtime::view::ProcessState::Down;
         page.view().nodes.iter().all(down).then_some(())
     });
     lab::signal(attached.0.id(), "TERM");

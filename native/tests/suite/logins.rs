@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::security::Mechanism;
+use lab_protocol::security::Mechanism;
 
 use crate::lab::{self, free_ports, lab, stderr, until};
 

@@ -10,11 +10,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use kafka_lab::clients::{RunningConsumer, RunningProducer, block_on};
-use lab_core::{
-    client::{ConsumerConfig, ProducerConfig, Record},
-    command::OffsetReset,
-};
+use kafka_lab::client::clients::{RunningConsumer, RunningProducer, block_on};
+use lab_client::client::{ConsumerConfig, ProducerConfig, Record};
+use lab_runtime::command::OffsetReset;
 
 use crate::lab::{Cluster, until};
 

@@ -8,7 +8,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::wire::{
+use lab_protocol::wire::{
     api::{ApiKey, Request},
     api_versions::{ApiVersionsRequest, ApiVersionsResponse},
     error::ErrorCode,

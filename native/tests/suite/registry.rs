@@ -14,8 +14,8 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use kafka_lab::{admin::Client, testing::TestCluster};
-use lab_core::wire::{
+use kafka_lab::{client::admin::Client, testing::TestCluster};
+use lab_protocol::wire::{
     batch::BatchBuilder,
     produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
     records::Records,

@@ -9,10 +9,10 @@ use std::{
 };
 
 use kafka_lab::{
-    admin::Client,
+    client::admin::Client,
     testing::{RequestFault, TestCluster},
 };
-use lab_core::wire::{
+use lab_protocol::wire::{
     batch::BatchBuilder,
     error::ErrorCode,
     fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic},

@@ -5,7 +5,7 @@ use std::{
     process::Stdio,
 };
 
-use kafka_lab::admin::Client;
+use kafka_lab::client::admin::Client;
 
 use crate::lab::{Cluster, alive, lab, signal, stderr, until};
 

@@ -10,12 +10,12 @@ use std::{
     time::Duration,
 };
 
-use kafka_lab::supervisor::layout::{ClusterSpec, Layout};
-use lab_core::{
-    id::EventId,
+use kafka_lab::cluster::supervisor::layout::{ClusterSpec, Layout};
+use lab_common::id::EventId;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{
     live::{ServerMessage, SessionInfo, from_hex},
     trace::FrameFacts,
-    wire::api::ApiKey,
 };
 
 use crate::{
@@ -247,7 +247,8 @@ fn format_protects_scram_credentials_and_reports_ignored_users() {
 fn a_kcat_file_is_rejected_with_the_name_of_the_properties_file() {
     let dir = tempfile::tempdir().unwrap();
     create(dir.path(), 1, lab::free_ports(), true);
-    let failure = kafka_lab::admin::Security::from_file(&dir.path().join("credentials/admin.kcat")).unwrap_err();
+    let failure =
+        kafka_lab::client::admin::Security::from_file(&dir.path().join("credentials/admin.kcat")).unwrap_err();
     assert!(failure.cause().ends_with("credentials/admin.properties"), "{failure}");
 }
 

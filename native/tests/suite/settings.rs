@@ -6,8 +6,8 @@ use std::{
     time::Duration,
 };
 
-use kafka_lab::admin::Client;
-use lab_core::command::admin::configure_topic;
+use kafka_lab::client::admin::Client;
+use lab_runtime::command::admin::configure_topic;
 
 use crate::lab::{Cluster, DEADLINE, run, stderr, until};
 

@@ -6,7 +6,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-use kafka_lab::admin::Client;
+use kafka_lab::client::admin::Client;
 
 use crate::{
     lab::{free_ports, lab, signal, stderr, until},

@@ -10,7 +10,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::wire::{
+use lab_protocol::wire::{
     api::ApiKey,
     api_versions::ApiVersionsRequest,
     frame::{self, RequestHead},
@@ -474,7 +474,7 @@ fn help_lists_the_tools_and_their_options() {
 #[test]
 fn help_describes_every_option() {
     let help = |tool| String::from_utf8(run(&[tool, "--help"]).stdout).unwrap();
-    for (tool, _) in lab_core::tool::catalog().filter(|(tool, _)| *tool != "kafka-storage") {
+    for (tool, _) in lab_client::tool::catalog().filter(|(tool, _)| *tool != "kafka-storage") {
         let text = help(tool);
         let options = text.lines().zip(text.lines().skip(1)).filter(|(line, _)| line.starts_with("--"));
         for (option, next) in options.filter(|(line, _)| *line != "------") {

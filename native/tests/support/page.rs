@@ -6,8 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
-    id::EventId,
+use lab_common::id::EventId;
+use lab_runtime::{
     live::{Assembly, ServerMessage, SessionInfo},
     trace::{EventKind, FrameFacts},
     view::ClusterView,

@@ -3,7 +3,14 @@
 use std::rc::Rc;
 
 use lab_common::text::tenths;
-use lab_lessons::{Lesson, Part, StepKind, Variables, step, step::Captions};
+use lab_lessons::{
+    format::{
+        fill::Variables,
+        model::{Lesson, StepKind},
+        scene::Part,
+    },
+    step::{self, Captions},
+};
 use lab_runtime::machine::Time;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;

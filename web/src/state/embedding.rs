@@ -1,7 +1,7 @@
 //! The address of an embedded view, `embed.html#...`: the lesson step or session that it shows, and its captions.
 
 use lab_common::id::TopicPartition;
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 
 use crate::base::route::{RELEASE, encode, with_current_names};
 

@@ -7,10 +7,15 @@ use gloo::timers::callback::Timeout;
 use js_sys::Promise;
 use lab_common::sorted::{SortedMap, SortedSet};
 use lab_lessons::{
-    answers::{self, Answer},
-    cluster_quiz, course_entries,
-    interview::Turn,
-    is_loaded, register,
+    course::{
+        catalog::course_entries,
+        library::{is_loaded, register},
+    },
+    interview::{
+        Turn,
+        answers::{self, Answer},
+    },
+    questions::cluster_quiz,
 };
 use serde::{Deserialize, de::DeserializeOwned};
 use wasm_bindgen::{JsCast, JsValue};
@@ -63,7 +68,7 @@ struct File {
 impl File {
     fn register(self, name: &str) {
         if let Some(text) = self.exercise {
-            lab_lessons::exercise::register(name, text);
+            lab_lessons::format::exercise::register(name, text);
         }
         for (source, url) in self.images {
             IMAGES.with_borrow_mut(|all| all.insert(source, url.into()));

@@ -38,8 +38,6 @@ impl Options {
                 "--rounds" => options.rounds = Some(value()?.parse().context("--rounds needs a number above 0")?),
                 "--no-kafka" => options.omits_kafka = true,
                 "--short" => options.is_short = true,
-                // The name in releases up to 0.6.0.
-                "features" => options.names.push("workloads".into()),
                 _ if arg.starts_with('-') => bail!("unknown option {arg}\n{HELP}"),
                 _ => options.names.push(arg.clone()),
             }

@@ -6,8 +6,11 @@ use anyhow::{Result, ensure};
 
 use self::Recorder::{Archive, Browser, Lessons, Manual};
 
-/// The releases whose commands and Rust paths are in `xtask/compat`, one per line.
+/// The releases whose commands are in `xtask/compat`, one per line.
 pub(super) const RECORDED: &str = "xtask/compat/releases.txt";
+
+/// The examples of a release's manual. Only those of the latest release are kept.
+pub(super) const EXAMPLES: &str = "native/tests/guides/released/{}.md";
 
 /// The files that a release needs, with `{}` for its version, the first release that could write each, and what writes
 /// it. A directory is named by one of its files.
@@ -26,7 +29,7 @@ pub(super) const FIXTURES: [(&str, &str, Recorder); 15] = [
     ("web/testdata/{}-plain-pages.txt", "0.5.0", Browser("addresses")),
     ("web/testdata/{}-search.json", "0.5.0", Browser("search")),
     ("native/tests/kept/{}.tar.gz", "0.1.0", Archive),
-    ("native/tests/guides/released/{}.md", "0.1.0", Manual),
+    (EXAMPLES, "0.1.0", Manual),
 ];
 
 #[derive(Clone, Copy, PartialEq)]
@@ -48,7 +51,9 @@ pub(super) fn check(root: &Path, in_development: &str) -> Result<()> {
     versions.reverse();
     let mut missing = Vec::new();
     for (index, version) in versions[..versions.len() - 1].iter().enumerate() {
+        let is_latest = recorded.lines().last() == Some(version);
         let needed = FIXTURES.iter().filter(|(_, since, _)| versions[..=index].contains(since));
+        let needed = needed.filter(|(path, ..)| *path != EXAMPLES || is_latest);
         let paths = needed.map(|(path, ..)| path.replace("{}", version));
         missing.extend(paths.filter(|path| !root.join(path).is_file()));
         if !recorded.lines().any(|line| line == *version) {
@@ -92,5 +97,9 @@ mod tests {
             assert_eq!(["0.4.0", "0.5.0", "0.6.0", "0.7.0"].map(is_demanded), [false, true, true, false], "{error}");
         }
         assert!(error.contains("new-0.6.0") && !error.contains("new-0.5.0"), "{error}");
+
+        write(RECORDED, "0.4.0\n0.5.0\n0.6.0\n");
+        let error = check(root.path(), "0.7.0").unwrap_err().to_string();
+        assert!(error.contains("released/0.6.0.md") && !error.contains("released/0.5.0.md"), "{error}");
     }
 }

@@ -14,7 +14,7 @@ use xtask_page::page::{self, Profile};
 
 use super::{
     VERSION,
-    fixtures::{FIXTURES, RECORDED, Recorder},
+    fixtures::{EXAMPLES, FIXTURES, RECORDED, Recorder},
     lessons,
 };
 use crate::{
@@ -44,9 +44,12 @@ pub(super) fn record() -> Result<()> {
 
     let recorded = sh.read_file(RECORDED)?;
     if !recorded.lines().any(|line| line == VERSION) {
-        print_status("recording the commands, flags and Rust paths");
+        print_status("recording the commands and flags");
         super::add_names(&binary)?;
         sh.write_file(RECORDED, format!("{recorded}{VERSION}\n"))?;
+        for earlier in recorded.lines() {
+            sh.remove_path(EXAMPLES.replace("{}", earlier))?;
+        }
     }
     print_status(&format!("release {VERSION} is recorded; run `cargo xtask test --all`, and commit the new files"));
     Ok(())

@@ -6,7 +6,7 @@ use proc_macro2::{TokenStream, TokenTree};
 
 /// The modules of each crate, lowest first. A module may import only itself and those before it.
 const ORDERS: [(&str, &str); 3] = [
-    ("lessons/src/", "deprecated format course run questions step interview handbook authoring lib"),
+    ("lessons/src/", "format course run questions step interview handbook authoring lib"),
     (
         "web/src/",
         "base \
@@ -21,12 +21,12 @@ const ORDERS: [(&str, &str); 3] = [
         "native/src/",
         "base client/admin registry client/clients client/records/offsets client/groups client/records \
          client/terminal client/workload server \
-         cluster/supervisor cluster/attach cluster/browse cluster/http cluster/lesson testing grading cli deprecated paths lib main",
+         cluster/supervisor cluster/attach cluster/browse cluster/http cluster/lesson testing grading cli lib main",
     ),
 ];
 
 /// The imports that lead upwards nevertheless, as (file or directory, the modules that it may import).
-const EXCEPTIONS: [(&str, &str); 11] = [
+const EXCEPTIONS: [(&str, &str); 10] = [
     // A lesson is read whole, with the types and the rules of each part that it has.
     ("lessons/src/format/model", "course run questions step interview"),
     ("lessons/src/format/raw", "step/raw"),
@@ -40,8 +40,6 @@ const EXCEPTIONS: [(&str, &str); 11] = [
     // These describe their clusters as an interview's `Item`.
     ("lessons/src/questions/cluster_quiz/chain", "interview"),
     ("lessons/src/questions/stand_in", "interview"),
-    // Each module exports its aliases, which may name anything.
-    ("lessons/src/deprecated", ""),
 ];
 
 /// Returns a message for each path in `code`, the content of `file`, that leads to a higher layer.

@@ -3,7 +3,7 @@
 use proc_macro2::{TokenStream, TokenTree};
 
 /// Words that a variable, function or type may not be named with, and the term to use. Fields are exempt, because
-/// released ones keep their names.
+/// stored data and JSON output have their names.
 const BANNED: [(&str, &str); 19] = [
     ("asked", "request"),
     ("boss", "incident"),
@@ -38,7 +38,7 @@ pub(super) fn check(file: &str, code: TokenStream) -> Vec<String> {
     let tokens: Vec<&str> = tokens.iter().map(String::as_str).collect();
     for at in 0..tokens.len() {
         match tokens[at..] {
-            [keyword, name, ..] if DECLARATIONS.contains(&keyword) && !file.contains("deprecated") => {
+            [keyword, name, ..] if DECLARATIONS.contains(&keyword) => {
                 let name = name.trim_start_matches("is_").trim_end_matches('s');
                 let found = BANNED.iter().find(|(word, _)| name.eq_ignore_ascii_case(word.trim_end_matches('s')));
                 complaints.extend(found.map(|(word, term)| format!("`{word}`: use a standard term, such as `{term}`")));

@@ -14,8 +14,7 @@ const MAX_NAME_BYTES: usize = 1000;
 const MIN_RATE: f64 = 0.000_001;
 
 /// A rule, as `kafka-lab fault add` and `POST /api/faults` take it. It extends [`super::RequestFault`], which describes
-/// the other fields. Its own fields are left out of JSON unless they are set, because a cluster that an older release
-/// runs rejects them.
+/// the other fields. Its own fields are left out of JSON unless they are set.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FaultRule {

@@ -207,18 +207,8 @@ pub static METRICS: &[Metric] = &[
         Controller(|c| Some(c.epoch.into())),
     ),
     metric(
-        "kafka_server_raftmetrics_currentepoch",
-        "Former name of current_epoch",
-        Controller(|c| Some(c.epoch.into())),
-    ),
-    metric(
         "kafka_server_raftmetrics_current_leader",
         "Leader of the quorum; -1: unknown",
-        Controller(|c| Some(id(c.leader))),
-    ),
-    metric(
-        "kafka_server_raftmetrics_currentleader",
-        "Former name of current_leader",
         Controller(|c| Some(id(c.leader))),
     ),
     metric(
@@ -227,18 +217,8 @@ pub static METRICS: &[Metric] = &[
         Controller(|c| Some(c.high_watermark)),
     ),
     metric(
-        "kafka_server_raftmetrics_highwatermark",
-        "Former name of high_watermark",
-        Controller(|c| Some(c.high_watermark)),
-    ),
-    metric(
         "kafka_server_raftmetrics_log_end_offset",
         "End offset of the metadata log",
-        Controller(|c| Some(c.log_end_offset)),
-    ),
-    metric(
-        "kafka_server_raftmetrics_logendoffset",
-        "Former name of log_end_offset",
         Controller(|c| Some(c.log_end_offset)),
     ),
     metric(

@@ -74,16 +74,6 @@ pub struct Connection<C> {
     charged_bytes: Option<usize>,
 }
 
-/// Dereferences to the connection's `Session` for backward compatibility: up to version 0.2.0, `principal` was a field
-/// of `Connection` itself.
-impl<C> std::ops::Deref for Connection<C> {
-    type Target = Session;
-
-    fn deref(&self) -> &Session {
-        &self.session
-    }
-}
-
 impl<C: Default> Connections<C> {
     /// Registers a connection regardless of the connection limits.
     pub fn opened(&mut self, conn: ConnId, peer: String, principal: String, now: Time) {
@@ -214,7 +204,7 @@ impl<C: Default> Connections<C> {
     pub fn closed(&mut self, conn: ConnId) {
         let Some(c) = self.conns.remove(&conn) else { return };
         self.by_activity.remove(&(c.listed_at, conn));
-        self.throttling.muted.remove(&(c.throttled_until, conn));
+        self.throttling.muted.remove(&(c.session.throttled_until, conn));
         if c.admitted {
             self.quotas.remove(&c.session.listener, &c.marked_peer);
         } else {

@@ -66,7 +66,7 @@ impl Component for ConnectionsComponent {
 impl Broker {
     /// Returns the connection's principal, or an empty string if the connection is closed.
     pub(super) fn principal(&self, conn: ConnId) -> &str {
-        self.conns.get(conn).map_or("", |c| c.principal.as_str())
+        self.conns.get(conn).map_or("", |c| c.session.principal.as_str())
     }
 
     pub(super) fn accept(

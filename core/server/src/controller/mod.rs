@@ -362,7 +362,7 @@ impl Controller {
 
     fn handle_frame(&mut self, ctx: &mut Ctx<'_>, conn: ConnId, bytes: &Bytes) {
         let known = self.conns.get(conn).filter(|_| self.failure.is_none());
-        let Some(principal) = known.map(|connection| connection.principal.clone()) else { return };
+        let Some(principal) = known.map(|connection| connection.session.principal.clone()) else { return };
         let handled = parse_request(bytes).ok().and_then(|(head, body)| {
             // As in Kafka, an unsupported API or a malformed request closes the connection.
             head.api_key.advertised(Listener::Controller)?;

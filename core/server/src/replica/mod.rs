@@ -74,15 +74,6 @@ pub struct PartitionKey {
 /// The name of the broker's default listener, used unless the `listeners` config names another.
 pub const LISTENER: &str = lab_protocol::config::DEFAULT_LISTENER;
 
-/// Returns the id, host, port and rack of each distinct broker in `leaders`, on the default listener.
-#[deprecated(since = "0.3.0", note = "a response uses the listener of its request; see `BrokerRegistration::endpoint`")]
-pub fn node_endpoints(
-    image: &MetadataImage,
-    leaders: Vec<NodeId>,
-) -> impl Iterator<Item = (i32, String, i32, Option<String>)> + '_ {
-    leader_endpoints(image, leaders, LISTENER)
-}
-
 /// Returns the id, host, port and rack of each distinct broker in `leaders`, using its address on `listener`. Responses
 /// include these so that clients can find a partition's new leader (KIP-951).
 pub(crate) fn leader_endpoints<'a>(

@@ -31,7 +31,7 @@ pub(super) fn sum(call: &Call<'_, '_>) -> Result<Option<i64>, GoalError> {
             None => (name, at) = (value.to_string(), arg.value.at),
         }
     }
-    let metric = Metric::named(&name).ok_or_else(|| unknown(at, &name))?;
+    let metric = Metric::named(&name).or_else(|| in_stored_goal(&name)).ok_or_else(|| unknown(at, &name))?;
     let sources = Source::running(&call.scope.evidence.view);
     let (mut sum, mut series) = (None, 0);
     metric.for_each(&sources, &mut |labels, value| {
@@ -42,6 +42,16 @@ pub(super) fn sum(call: &Call<'_, '_>) -> Result<Option<i64>, GoalError> {
     });
     call.scope.budget.spend(series)?;
     Ok(sum)
+}
+
+/// Returns the metric that `name` meant in a lesson or link that was stored with release 0.8.0 or earlier.
+fn in_stored_goal(name: &str) -> Option<&'static Metric> {
+    let mut renamed = ["current_epoch", "current_leader", "high_watermark", "log_end_offset"].into_iter();
+    let is_meant = |ending: &&str| {
+        let stored = format!("_kafka_server_raftmetrics_{}", ending.replace('_', ""));
+        stored.ends_with(&format!("_{name}"))
+    };
+    Metric::named(&format!("raftmetrics_{}", renamed.find(is_meant)?))
 }
 
 fn label(labels: &Labels<'_>, name: &str) -> Value {

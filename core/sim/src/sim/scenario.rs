@@ -269,6 +269,7 @@ impl Scenario {
 
     /// A cluster without topics or clients, with Kafka's default settings. Controller ids start at 101 and broker ids
     /// at 1.
+    #[doc(hidden)]
     pub fn cluster(name: &str, controllers: i32, brokers: i32) -> Self {
         let brokers: Vec<_> = (1..=brokers).map(NodeId).collect();
         let replication_factor = brokers.len().min(3) as i16;
@@ -323,14 +324,17 @@ impl Scenario {
         self.node_config.voters = self.controllers.iter().map(voter).collect();
     }
 
+    #[doc(hidden)]
     pub fn producers(&self) -> impl Iterator<Item = &ProducerConfig> {
         self.clients.iter().filter_map(|c| if let ClientConfig::Producer(config) = c { Some(&**config) } else { None })
     }
 
+    #[doc(hidden)]
     pub fn consumers(&self) -> impl Iterator<Item = &ConsumerConfig> {
         self.clients.iter().filter_map(|c| if let ClientConfig::Consumer(config) = c { Some(&**config) } else { None })
     }
 
+    #[doc(hidden)]
     pub fn applications(&self) -> impl Iterator<Item = &ApplicationConfig> {
         let clients = self.clients.iter();
         clients.filter_map(|c| if let ClientConfig::Application(config) = c { Some(&**config) } else { None })
@@ -338,6 +342,7 @@ impl Scenario {
 
     /// Returns the configuration for a new producer in this scenario, without adding it. It bootstraps from every
     /// broker and has Kafka's defaults, except that it does not auto-create topics.
+    #[doc(hidden)]
     pub fn producer(&self, id: i32, name: &str) -> ProducerConfig {
         let bootstrap = self.bootstrap();
         let id = NodeId(id);
@@ -346,6 +351,7 @@ impl Scenario {
 
     /// Returns the configuration for a new consumer in this scenario, without adding it. It reads the `orders` topic
     /// from the earliest offset.
+    #[doc(hidden)]
     pub fn consumer(&self, id: i32, name: &str) -> ConsumerConfig {
         ConsumerConfig {
             id: NodeId(id),
@@ -363,6 +369,7 @@ impl Scenario {
 
     /// Returns the configuration for a new consume-transform-produce application in this scenario, without adding it.
     /// It consumes the `orders` topic and produces to `payments`.
+    #[doc(hidden)]
     pub fn application(&self, id: i32, name: &str) -> ApplicationConfig {
         ApplicationConfig::new(self.consumer(id, name), self.producer(id, name))
     }

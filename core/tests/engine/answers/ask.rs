@@ -18,16 +18,14 @@
 
 use std::fmt::Write as _;
 
-use lab_core::{
-    id::{NodeId, Uuid},
-    sim::ExternalResponse,
-    wire::{
-        api::ApiKey,
-        header::ResponseHeader,
-        message::Message as _,
-        primitive::{Reader, Writer},
-    },
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    api::ApiKey,
+    header::ResponseHeader,
+    message::Message as _,
+    primitive::{Reader, Writer},
 };
+use lab_sim::sim::ExternalResponse;
 
 use super::{
     CONTROLLER, CommandArgs, TestClient,

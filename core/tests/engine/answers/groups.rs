@@ -11,25 +11,21 @@
 //! reads, or an assignment of reads-0), `empty`, `garbage`, `cut` (`ok`, truncated) or `old` (a future version).
 
 use bytes::Bytes;
-use lab_core::{
-    id::{NodeId, Uuid},
-    wire::{
-        consumer_protocol::{self, ConsumerProtocolAssignment, ConsumerProtocolSubscription, TopicPartitions},
-        delete_groups::DeleteGroupsRequest,
-        describe_groups::DescribeGroupsRequest,
-        error::ErrorCode,
-        find_coordinator::FindCoordinatorRequest,
-        heartbeat::HeartbeatRequest,
-        join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
-        leave_group::{LeaveGroupRequest, MemberIdentity},
-        list_groups::ListGroupsRequest,
-        offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
-        offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
-        offset_fetch::{
-            OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
-        },
-        sync_group::{SyncGroupRequest, SyncGroupRequestAssignment},
-    },
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    consumer_protocol::{self, ConsumerProtocolAssignment, ConsumerProtocolSubscription, TopicPartitions},
+    delete_groups::DeleteGroupsRequest,
+    describe_groups::DescribeGroupsRequest,
+    error::ErrorCode,
+    find_coordinator::FindCoordinatorRequest,
+    heartbeat::HeartbeatRequest,
+    join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
+    leave_group::{LeaveGroupRequest, MemberIdentity},
+    list_groups::ListGroupsRequest,
+    offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
+    offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
+    offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics},
+    sync_group::{SyncGroupRequest, SyncGroupRequestAssignment},
 };
 
 use super::{CommandArgs, TestClient, name_of, split};

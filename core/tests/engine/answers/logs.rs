@@ -1,26 +1,24 @@
 //! Requests about topics, producers and logs.
 
 use bytes::Bytes;
-use lab_core::{
-    id::Uuid,
-    wire::{
-        batch::BatchBuilder,
-        create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
-        create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-        delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic},
-        delete_topics::{DeleteTopicState, DeleteTopicsRequest},
-        describe_cluster::DescribeClusterRequest,
-        describe_quorum::{DescribeQuorumRequest, PartitionData, TopicData},
-        error::ErrorCode,
-        fetch::{FetchPartition, FetchRequest, FetchTopic},
-        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
-        init_producer_id::InitProducerIdRequest,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-        metadata::{MetadataRequest, MetadataRequestTopic},
-        offset_for_leader_epoch::{OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic},
-        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
-        records::Records,
-    },
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    batch::BatchBuilder,
+    create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
+    create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+    delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic},
+    delete_topics::{DeleteTopicState, DeleteTopicsRequest},
+    describe_cluster::DescribeClusterRequest,
+    describe_quorum::{DescribeQuorumRequest, PartitionData, TopicData},
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, FetchTopic},
+    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+    init_producer_id::InitProducerIdRequest,
+    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    metadata::{MetadataRequest, MetadataRequestTopic},
+    offset_for_leader_epoch::{OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic},
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+    records::Records,
 };
 
 use super::{CommandArgs, TestClient, name_of, split};
@@ -167,7 +165,7 @@ impl TestClient {
             builder = builder.transactional();
         }
         if words.flag("gzip") {
-            builder = builder.codec(lab_core::wire::batch::Codec::Gzip);
+            builder = builder.codec(lab_protocol::wire::batch::Codec::Gzip);
         }
         if words.flag("control") {
             builder = builder.control();
@@ -228,7 +226,7 @@ impl TestClient {
         if p.diverging_epoch.epoch >= 0 {
             text += &format!(", epoch {} ends at {}", p.diverging_epoch.epoch, p.diverging_epoch.end_offset);
         }
-        let batches = lab_core::wire::batch::batches(&p.records.bytes()).map_while(Result::ok);
+        let batches = lab_protocol::wire::batch::batches(&p.records.bytes()).map_while(Result::ok);
         for batch in batches {
             let h = batch.header;
             text += &format!(", records {}-{} of epoch {}", h.base_offset, h.last_offset(), h.partition_leader_epoch);
@@ -257,7 +255,7 @@ impl TestClient {
         };
         let response = self.request(12, &request)?;
         let records = response.responses[0].partitions[0].records.bytes();
-        let batch = lab_core::wire::batch::batches(&records).find_map(Result::ok).ok_or("nothing")?;
+        let batch = lab_protocol::wire::batch::batches(&records).find_map(Result::ok).ok_or("nothing")?;
         let h = &batch.header;
         if words.flag("attributes") {
             return Ok(format!("offset {}, attributes {:#09b}", h.base_offset, h.attributes));

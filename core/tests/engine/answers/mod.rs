@@ -48,11 +48,9 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::{
     authorize::{Acl, ResourceType},
-    id::{NodeId, Uuid},
-    machine::Listener,
-    sim::{ExternalResponse, Scenario, World},
     wire::{
         api::{ApiKey, Request},
         error::ErrorCode,
@@ -60,6 +58,8 @@ use lab_core::{
         records::Records,
     },
 };
+use lab_runtime::machine::Listener;
+use lab_sim::sim::{ExternalResponse, Scenario, World};
 
 mod ask;
 mod fields;

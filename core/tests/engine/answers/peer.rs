@@ -9,7 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::sim::ExternalResponse;
+use lab_sim::sim::ExternalResponse;
 use socket2::{Domain, Socket, Type};
 
 use super::{Principal, RESPONSE_LIMIT_MS};

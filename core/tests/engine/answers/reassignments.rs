@@ -13,19 +13,17 @@
 //!
 //! All commands take `version=V`, and those whose request has a timeout take `timeout=MS`.
 
-use lab_core::{
-    id::Uuid,
-    wire::{
-        add_raft_voter::{AddRaftVoterRequest, Listener},
-        alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
-        create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-        describe_topic_partitions::{DescribeTopicPartitionsRequest, TopicRequest},
-        elect_leaders::{ElectLeadersRequest, TopicPartitions},
-        list_partition_reassignments::{ListPartitionReassignmentsRequest, ListPartitionReassignmentsTopics},
-        remove_raft_voter::RemoveRaftVoterRequest,
-        unregister_broker::UnregisterBrokerRequest,
-        update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
-    },
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    add_raft_voter::{AddRaftVoterRequest, Listener},
+    alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
+    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+    describe_topic_partitions::{DescribeTopicPartitionsRequest, TopicRequest},
+    elect_leaders::{ElectLeadersRequest, TopicPartitions},
+    list_partition_reassignments::{ListPartitionReassignmentsRequest, ListPartitionReassignmentsTopics},
+    remove_raft_voter::RemoveRaftVoterRequest,
+    unregister_broker::UnregisterBrokerRequest,
+    update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
 };
 
 use super::{CommandArgs, TestClient, name_of, split};
@@ -89,12 +87,13 @@ impl TestClient {
         let request = DescribeTopicPartitionsRequest { topics, response_partition_limit: 100, cursor: None };
         let response = self.request(0, &request)?;
         let topic = &response.topics[0];
-        let partition = |p: &lab_core::wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition| {
-            let mut isr = p.isr_nodes.clone();
-            isr.sort_unstable();
-            let (index, leader, epoch) = (p.partition_index, p.leader_id, p.leader_epoch);
-            format!("{index} on {:?} leader {leader} epoch {epoch} in sync {isr:?}", p.replica_nodes)
-        };
+        let partition =
+            |p: &lab_protocol::wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition| {
+                let mut isr = p.isr_nodes.clone();
+                isr.sort_unstable();
+                let (index, leader, epoch) = (p.partition_index, p.leader_id, p.leader_epoch);
+                format!("{index} on {:?} leader {leader} epoch {epoch} in sync {isr:?}", p.replica_nodes)
+            };
         Ok(lines(name_of(topic.error_code), topic.partitions.iter().map(partition)))
     }
 

@@ -1,7 +1,7 @@
 //! Encodes a request from its schema, including values that no real client would send.
 
 use bytes::Bytes;
-use lab_core::wire::{
+use lab_protocol::wire::{
     primitive::{Format, Writer},
     schema::{Field, Kind, Schema},
 };

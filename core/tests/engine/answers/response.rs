@@ -1,13 +1,11 @@
 //! Decodes a response from its schema and formats its fields.
 
 use bytes::Bytes;
-use lab_core::{
-    id::Uuid,
-    wire::{
-        batch,
-        primitive::{Format, Nullable as _, Reader, Value as _},
-        schema::{Field, Kind, Schema},
-    },
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    batch,
+    primitive::{Format, Nullable as _, Reader, Value as _},
+    schema::{Field, Kind, Schema},
 };
 
 use super::{TestClient, name_of, request::parse_default};

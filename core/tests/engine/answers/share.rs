@@ -6,11 +6,9 @@
 //! NAME, which stays open until `disconnect NAME`.
 
 use bytes::Bytes;
-use lab_core::{
-    id::{ConnId, NodeId},
-    sim::ExternalResponse,
-    wire::find_coordinator::FindCoordinatorRequest,
-};
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::wire::find_coordinator::FindCoordinatorRequest;
+use lab_sim::sim::ExternalResponse;
 
 use super::{Cluster, RESPONSE_LIMIT_MS, TestClient, peer};
 

@@ -1,11 +1,9 @@
 //! `transactional ID`: repeats FindCoordinator until the coordinator of the transactional ID is ready, and sends later
 //! requests to it. `init NAME txn=ID` creates a producer, which later commands refer to as `pid=NAME` or `$NAME`.
 
-use lab_core::{
-    id::NodeId,
-    wire::{
-        describe_transactions::DescribeTransactionsRequest, error::ErrorCode, find_coordinator::FindCoordinatorRequest,
-    },
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    describe_transactions::DescribeTransactionsRequest, error::ErrorCode, find_coordinator::FindCoordinatorRequest,
 };
 
 use super::TestClient;

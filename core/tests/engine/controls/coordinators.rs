@@ -1,10 +1,8 @@
 //! A former coordinator's state is never reported as the cluster's.
 
-use lab_core::{
-    id::NodeId,
-    sim::{Scenario, World},
-    view::Action,
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::Action;
+use lab_sim::sim::{Scenario, World};
 
 use super::{isolate, opened, opened_with};
 

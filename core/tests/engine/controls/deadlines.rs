@@ -1,11 +1,11 @@
 //! Each deadline in the view is the time at which its holder really acts.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    sim::World,
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::{EventKind, GroupEvent, PipelineEvent, ShareOutcome},
     view::{Action, Deadline, DeadlineKind},
 };
+use lab_sim::sim::World;
 
 use super::{P1, isolate, opened, opened_with, produce};
 

@@ -1,12 +1,11 @@
 //! The events that link an output to its input, and those of offset resets and fetches.
 
-use lab_core::{
-    goal::Expr,
-    id::{NodeId, TopicPartition},
-    sim::World,
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::{EventKind, FrameDetail, PipelineEvent},
     view::Action,
 };
+use lab_sim::{goal::Expr, sim::World};
 
 use super::{opened_with, produce};
 

@@ -5,11 +5,9 @@ mod coordinators;
 mod deadlines;
 mod events;
 
-use lab_core::{
-    id::NodeId,
-    sim::{Scenario, World},
-    view::{Action, ProcessState, ProducerView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, ProcessState, ProducerView};
+use lab_sim::sim::{Scenario, World};
 
 const P1: NodeId = NodeId(1001);
 

@@ -1,10 +1,10 @@
 //! A simulated cluster with one broker, on which a case runs.
 
-use lab_core::{
+use lab_common::id::NodeId;
+use lab_runtime::view::Action;
+use lab_sim::{
     goal::{Evidence, Expr, Scope, Value},
-    id::NodeId,
     sim::{Scenario, World},
-    view::Action,
 };
 
 const BROKER: &str = "controllers=1, brokers=1, offsets.topic.num.partitions=1, group.initial.rebalance.delay.ms=0";

@@ -1,9 +1,7 @@
 //! MirrorMaker 2: offset syncs, translation and checkpoints.
 
-use lab_core::{
-    client::{SyncStore, SyncWriter},
-    view::{Action, OffsetPair},
-};
+use lab_client::client::{SyncStore, SyncWriter};
+use lab_runtime::view::{Action, OffsetPair};
 
 use super::{Case, cluster::Cluster, compare};
 

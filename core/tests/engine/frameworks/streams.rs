@@ -1,6 +1,6 @@
 //! Joins and windowed counts, compared with Kafka Streams.
 
-use lab_core::id::NodeId;
+use lab_common::id::NodeId;
 
 use super::{Case, cluster::Cluster, compare};
 

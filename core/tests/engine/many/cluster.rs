@@ -6,7 +6,6 @@ use lab_common::{
     part::Part,
     work,
 };
-use lab_core::sim::{ExternalResponse, Scenario, World, read_action};
 use lab_protocol::wire::{
     api::Request,
     batch::BatchBuilder,
@@ -14,6 +13,7 @@ use lab_protocol::wire::{
     frame,
     produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
 };
+use lab_sim::sim::{ExternalResponse, Scenario, World, read_action};
 
 pub(crate) const BROKER: NodeId = NodeId(1);
 pub(crate) const FEW: i32 = 10;

@@ -1,16 +1,14 @@
 //! Checks that a broker's work follows what has changed, and not the size of its state. The tests count replica
-//! accesses (`lab_core::replica::partitions`) or units of work (`lab_common::work`) instead of measuring time.
+//! accesses (`lab_server::replica::partitions`) or units of work (`lab_common::work`) instead of measuring time.
 
 mod cluster;
 mod components;
 mod remote;
 mod shares;
 
-use lab_core::{
-    machine::Time,
-    replica::partitions::access_count,
-    sim::{Scenario, World},
-};
+use lab_runtime::machine::Time;
+use lab_server::replica::partitions::access_count;
+use lab_sim::sim::{Scenario, World};
 
 const BROKERS: u64 = 3;
 /// The number of partitions that a broker handles in one step of a background pass over all its partitions

@@ -1,14 +1,14 @@
 //! Sessions on a broker of a simulated cluster, whose invariant checkers watch the same frames.
 
-use lab_core::{
-    id::{ConnId, NodeId},
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::{
     security::{Mechanism, exchange::ClientExchange},
-    sim::{ExternalResponse, Scenario, World, read_action},
     wire::{
         api::Request, error::ErrorCode, frame::parse_response, metadata::MetadataRequest,
         sasl_authenticate::SaslAuthenticateRequest, sasl_handshake::SaslHandshakeRequest,
     },
 };
+use lab_sim::sim::{ExternalResponse, Scenario, World, read_action};
 
 use super::{logins::login, server::encode};
 

@@ -1,14 +1,16 @@
 //! `NetworkClient` logs in to a real server.
 
-use lab_core::{
-    disk::MemDisk,
-    id::{ConnId, Endpoint, NodeId},
-    machine::{Ctx, Input, Outbox, Output},
-    net::{NetworkClient, NetworkEvent, NetworkSettings},
+use lab_common::id::{ConnId, Endpoint, NodeId};
+use lab_protocol::{
     security::{ClientSecurity, Login, Mechanism, SecurityProtocol},
-    trace::SecurityEvent,
     wire::describe_cluster::DescribeClusterRequest,
 };
+use lab_runtime::{
+    machine::{Ctx, Input, Outbox, Output},
+    net::{NetworkClient, NetworkEvent, NetworkSettings},
+    trace::SecurityEvent,
+};
+use lab_storage::disk::MemDisk;
 
 use super::{
     logins::login,

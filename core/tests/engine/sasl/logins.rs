@@ -1,9 +1,8 @@
 //! A server's authentication phase, frame by frame.
 
 use bytes::Bytes;
-use lab_core::{
+use lab_protocol::{
     security::{Login, Mechanism, Secret, exchange::ClientExchange},
-    trace::SecurityEvent,
     wire::{
         api::Request,
         api_versions::ApiVersionsRequest,
@@ -15,6 +14,7 @@ use lab_core::{
         sasl_handshake::SaslHandshakeRequest,
     },
 };
+use lab_runtime::trace::SecurityEvent;
 
 use super::server::{PASSWORD, Server, config, encode};
 

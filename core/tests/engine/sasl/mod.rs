@@ -6,5 +6,4 @@ mod client;
 mod logins;
 mod server;
 mod settings;
-#[cfg(feature = "jwks")]
 mod tokens;

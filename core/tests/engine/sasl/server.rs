@@ -3,17 +3,18 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_core::{
+use lab_common::id::{ConnId, Endpoint, NodeId};
+use lab_protocol::{
     config::{NodeConfig, Voter},
-    controller::Controller,
-    disk::MemDisk,
-    id::{ConnId, Endpoint, NodeId},
-    machine::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Part, Time},
-    node,
     security::{Mechanism, scram},
-    trace::{EventKind, SecurityEvent},
     wire::{api::Request, frame},
 };
+use lab_runtime::{
+    machine::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Part, Time},
+    trace::{EventKind, SecurityEvent},
+};
+use lab_server::{controller::Controller, node};
+use lab_storage::disk::MemDisk;
 
 pub const PASSWORD: &str = "alice-secret";
 pub const START_MS: i64 = 1_700_000_000_000;
@@ -93,7 +94,6 @@ impl Server {
     }
 
     /// Advances the clock by `ms` without running the timers on the way, and opens a connection if none has logged in.
-    #[cfg(feature = "jwks")]
     #[allow(dead_code, reason = "the input fuzzer shares this file")]
     pub fn skip(&mut self, ms: u64) {
         self.now = Now { mono: self.now.mono.plus_ms(ms), wall_ms: self.now.wall_ms + ms as i64 };

@@ -1,16 +1,16 @@
 //! JAAS, client and listener settings, and the SCRAM computations.
 
-use lab_core::{
+use lab_protocol::{
     config::NodeConfig,
-    machine::{Listener, Now},
     security::{
         ClientSecurity, Login, Mechanism, Nonces, Secret,
         exchange::ClientExchange,
         jaas,
         scram::{self, ClientFirst},
-        validate,
     },
 };
+use lab_runtime::machine::{Listener, Now};
+use lab_server::security::validate;
 
 use super::{logins::login, server::config};
 

@@ -1,7 +1,7 @@
 //! OAUTHBEARER. The tokens in `tokens.json` were signed with OpenSSL, by the keys in `jwks.json` unless they are forged.
 //! Each has a name, and the cause for which it is rejected, if any. They were issued at `START_MS`, for an hour.
 
-use lab_core::security::Mechanism;
+use lab_protocol::security::Mechanism;
 
 use super::{
     logins::login,

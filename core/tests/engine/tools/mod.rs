@@ -1,4 +1,4 @@
-//! Checks that `lab_core::tool`, run in a simulated cluster, prints the same output as Kafka's command-line tools. The
+//! Checks that `lab_client::tool`, run in a simulated cluster, prints the same output as Kafka's command-line tools. The
 //! expected output in `core/testdata/tools/*.txt` was recorded from Apache Kafka 4.4.0.
 //!
 //! To record it again, start an empty Kafka cluster with controller 101 and brokers 1, 2 and 3, then run
@@ -11,13 +11,11 @@
 
 use std::{collections::VecDeque, env, process::Command};
 
-use lab_core::{
-    acl::STANDARD_AUTHORIZER,
-    id::NodeId,
-    sim::{Scenario, World},
-    tool::is_tool,
-    view::Action,
-};
+use lab_client::tool::is_tool;
+use lab_common::id::NodeId;
+use lab_protocol::acl::STANDARD_AUTHORIZER;
+use lab_runtime::view::Action;
+use lab_sim::sim::{Scenario, World};
 
 use lab_testkit::files;
 
@@ -236,6 +234,6 @@ fn only_a_line_that_is_known_to_inspect_is_an_inspection() {
         ("kafka-consumer-groups --delete --group list --dry-run", false),
         ("echo x | kafka-console-producer --topic t", false),
     ] {
-        assert_eq!(lab_core::tool::is_inspection(line), expected, "{line}");
+        assert_eq!(lab_client::tool::is_inspection(line), expected, "{line}");
     }
 }

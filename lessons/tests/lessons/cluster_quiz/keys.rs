@@ -15,9 +15,11 @@ use lab_diagnosis::{
     status::{Diagnosis, Evidence},
 };
 use lab_lessons::{
-    Lesson,
-    cluster_quiz::{self, Cluster, Finding, PosedQuestion, Preferences, SkipReason, Target},
-    quiz::{AnswerOption, Question},
+    format::model::Lesson,
+    questions::{
+        cluster_quiz::{self, Cluster, Finding, PosedQuestion, Preferences, SkipReason, Target},
+        quiz::{AnswerOption, Question},
+    },
 };
 use lab_runtime::view::ClusterView;
 use lab_sim::{goal::Value, sim::World};

@@ -12,10 +12,16 @@ use std::{
 };
 
 use lab_lessons::{
-    AnsweredBy, Inline, Lesson, LessonFiles, Line,
-    cluster_quiz::{self, Cluster, History, NAME, PosedQuestion, Preferences, SkipReason, Status, Trial},
-    quiz::{AnswerOption, Question},
-    read_line,
+    course::library::LessonFiles,
+    format::{
+        line::{Line, read as read_line},
+        model::{AnsweredBy, Lesson},
+        words::Inline,
+    },
+    questions::{
+        cluster_quiz::{self, Cluster, History, NAME, PosedQuestion, Preferences, SkipReason, Status, Trial},
+        quiz::{AnswerOption, Question},
+    },
 };
 use lab_runtime::view::Action;
 use lab_sim::{
@@ -98,9 +104,9 @@ fn quiz(bank: &Lesson, cluster: Cluster<'_>, seed: u64, count: u64) -> Vec<Quest
 
 #[test]
 fn the_bank_is_loaded_like_a_lesson_outside_the_course() {
-    let bank = lab_lessons::lesson(NAME).unwrap();
-    assert!(lab_lessons::is_loaded(NAME) && lab_lessons::entry(NAME).is_none());
-    assert!(lab_lessons::lessons().iter().all(|lesson| lesson.name != NAME));
+    let bank = lab_lessons::course::library::lesson(NAME).unwrap();
+    assert!(lab_lessons::course::library::is_loaded(NAME) && lab_lessons::course::library::entry(NAME).is_none());
+    assert!(lab_lessons::course::library::lessons().iter().all(|lesson| lesson.name != NAME));
     assert!(bank.quiz("next-leader").is_some());
 }
 
@@ -230,7 +236,10 @@ fn a_group_id_stays_text() {
     }
 
     let stem = pose(&only(&bank(), "lag-after-commit"), Cluster::Attached(&view), 1).unwrap().question.stem;
-    assert!(lab_lessons::inline(&stem).contains(&Inline::Code("**a** '{hw}\" [b](c)...".into())), "{stem}");
+    assert!(
+        lab_lessons::format::words::inline(&stem).contains(&Inline::Code("**a** '{hw}\" [b](c)...".into())),
+        "{stem}"
+    );
 }
 
 /// Feeds `trial` from a copy of `world` that runs `script` after the trial's action.

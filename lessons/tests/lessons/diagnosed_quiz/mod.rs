@@ -18,10 +18,14 @@ use lab_diagnosis::{
     status::{Diagnosis, Evidence, Problem},
 };
 use lab_lessons::{
-    Lesson, Line,
-    cluster_quiz::{self, Cluster, History, PosedQuestion, Preferences, SkipReason, Status, Step},
-    quiz::{Question, Reveal},
-    read_line,
+    format::{
+        line::{Line, read as read_line},
+        model::Lesson,
+    },
+    questions::{
+        cluster_quiz::{self, Cluster, History, PosedQuestion, Preferences, SkipReason, Status, Step},
+        quiz::{Question, Reveal},
+    },
 };
 use lab_runtime::{
     metrics::{LagHistory, LagStatus},

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_lessons::{
-    Lesson, LessonFiles,
-    cluster_quiz::{self, Cluster, History, NAME, PosedQuestion, Preferences},
+    course::library::LessonFiles,
+    format::model::Lesson,
+    questions::cluster_quiz::{self, Cluster, History, NAME, PosedQuestion, Preferences},
 };
 use lab_runtime::view::{Action, ClusterView, ConsumerView, GroupType, ProcessState};
 use lab_sim::sim::Scenario;

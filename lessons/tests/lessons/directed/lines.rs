@@ -1,6 +1,6 @@
 //! The console, lessons and scenarios read an action's line alike.
 
-use lab_lessons::{Line, read_line, split_lines};
+use lab_lessons::format::line::{Line, read as read_line, split as split_lines};
 use lab_runtime::view::{Action, ClusterView};
 use lab_sim::sim::{Scenario, World, parse_action, print_action, read_action, read_action_in, write_action};
 

@@ -5,18 +5,22 @@ mod sessions;
 
 use std::{fs, path::Path, process::Command};
 
-use lab_core::goal::Value;
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles, StepKind, Variables,
-    check::{Rules, check_steps},
-    course,
-    course::CORE,
-    lesson, step,
+    authoring::check::{Rules, check_steps},
+    course::{
+        self, CORE,
+        library::{FOLDERS, LessonFiles, lesson},
+    },
+    format::{
+        fill::Variables,
+        model::{Lesson, StepKind},
+    },
     step::{
-        Captions, StepRun,
+        self, Captions, StepRun,
         picture::{Body, Picture, RecordStatusKind},
     },
 };
+use lab_sim::goal::Value;
 
 fn statuses(picture: &Picture, row: usize) -> Vec<(i64, RecordStatusKind)> {
     let Body::Lane(lane) = &picture.rows[row].body else { panic!("row {row} is not a lane") };
@@ -125,19 +129,6 @@ fn a_knob_needs_a_place_that_suits_its_values() {
 }
 
 #[test]
-#[expect(deprecated, reason = "a released function keeps working")]
-fn a_free_step_is_trivial_if_the_far_ends_of_its_knobs_solve_it() {
-    let count = |knob| {
-        let files = edited("first-record", r#"range = [0, 5], start = "5""#, knob);
-        step::trivial_free_steps(&Lesson::read(&files).expect("a lesson")).len()
-    };
-
-    assert_eq!(count(r#"range = [0, 5], start = "5""#), 0);
-    assert_eq!(count(r#"range = [0, 3], start = "2""#), 1, "the highest value");
-    assert_eq!(count(r#"range = [3, 5], start = "5""#), 1, "the end opposite to the start");
-}
-
-#[test]
 fn each_chapter_of_the_core_path_has_a_knob_in_the_picture() {
     let has_placed_knob = |name: &&str| {
         let lesson = lesson(name).expect("a lesson");
@@ -175,7 +166,7 @@ fn a_callout_fails_if_the_run_contradicts_it() {
 
 #[test]
 fn a_result_without_an_event_a_value_or_a_condition_is_an_unchecked_claim() {
-    for lesson in lab_lessons::lessons() {
+    for lesson in course::library::lessons() {
         assert_eq!(step::unchecked_claims(&lesson), []);
     }
 
@@ -241,7 +232,7 @@ fn each_lesson_of_the_core_path_has_a_free_step_and_ends_with_two_questions() {
 
 #[test]
 fn every_lesson_but_an_incident_is_directed() {
-    for lesson in lab_lessons::lessons().iter().filter(|lesson| !lesson.boss) {
+    for lesson in course::library::lessons().iter().filter(|lesson| !lesson.boss) {
         assert!(step::is_directed(lesson), "{}", lesson.name);
     }
 }

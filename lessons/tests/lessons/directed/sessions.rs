@@ -1,8 +1,9 @@
 //! A lesson that is made from a Sandbox session plays exactly that session.
 
 use lab_lessons::{
-    Lesson, LessonFiles,
-    from_session::{StarterFiles, starter},
+    authoring::from_session::{StarterFiles, starter},
+    course::library::LessonFiles,
+    format::model::Lesson,
     step::runs_up_to,
 };
 use lab_runtime::machine::Time;

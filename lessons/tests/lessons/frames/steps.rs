@@ -7,9 +7,10 @@ use std::fmt::Write;
 
 use fastrand::Rng;
 use lab_lessons::{
-    Lesson, lessons, step,
+    course::library::lessons,
+    format::model::Lesson,
     step::{
-        LinkKind, StepRun, Surroundings,
+        self, LinkKind, StepRun, Surroundings,
         picture::{Body, Picture, RecordStatusKind, TileKind, Tone},
         places,
         scheduler::{PREMISE_MS, StepScheduler},

@@ -2,9 +2,9 @@
 
 use lab_common::id::NodeId;
 use lab_lessons::{
-    lesson, step,
+    course::library::lesson,
     step::{
-        Knob, StepRun,
+        self, Knob, StepRun,
         picture::{Body, Picture},
     },
 };

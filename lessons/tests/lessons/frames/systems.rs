@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use lab_lessons::{lesson, step, step::picture::Body};
+use lab_lessons::{
+    course::library::lesson,
+    step::{self, picture::Body},
+};
 use lab_picture::{
     activity::Content,
     frame::{Flight, Frame},

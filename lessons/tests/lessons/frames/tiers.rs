@@ -3,9 +3,10 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Lesson, lesson, step,
+    course::library::lesson,
+    format::model::Lesson,
     step::{
-        StepRun,
+        self, StepRun,
         picture::{Body, Picture, TileKind, Tone},
         places,
     },

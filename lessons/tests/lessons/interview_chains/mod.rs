@@ -6,10 +6,12 @@
 use std::{collections::BTreeMap, env, path::Path, sync::LazyLock};
 
 use lab_lessons::{
-    Lesson, answers,
-    cluster_quiz::{self, NAME},
-    interview::{self, InterviewOptions, Item, MINUTES, Turn},
-    quiz::Question,
+    format::model::Lesson,
+    interview::{self, InterviewOptions, Item, MINUTES, Turn, answers},
+    questions::{
+        cluster_quiz::{self, NAME},
+        quiz::Question,
+    },
 };
 use lab_sim::sim::World;
 
@@ -19,7 +21,7 @@ const MAX_CHAINS: u64 = 32;
 /// The course, and last the bank.
 static LESSONS: LazyLock<Vec<Lesson>> = LazyLock::new(|| {
     let bank = cluster_quiz::read_bank(&Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster-quiz"));
-    [lab_lessons::lessons(), vec![bank.unwrap_or_else(|errors| panic!("{errors}"))]].concat()
+    [lab_lessons::course::library::lessons(), vec![bank.unwrap_or_else(|errors| panic!("{errors}"))]].concat()
 });
 
 fn bank() -> &'static Lesson {

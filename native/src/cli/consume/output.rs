@@ -33,7 +33,7 @@ pub(super) struct Output {
     filters_decoded: bool,
     commits: bool,
     template: Option<Template>,
-    /// Whether the user may expect a pipe to be decoded, as release 0.4.0 did.
+    /// Whether the user may expect a pipe to be decoded, as a terminal is.
     may_expect_decoding: bool,
     /// Whether the user has chosen how to treat the records of transactions.
     expects_transactions: bool,

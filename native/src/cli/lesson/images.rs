@@ -7,7 +7,7 @@ use std::{
 };
 
 use base64::{Engine, prelude::BASE64_STANDARD};
-use lab_lessons::{Image, Lesson};
+use lab_lessons::format::{model::Lesson, words::Image};
 use percent_encoding::percent_decode_str;
 
 const MAX_BYTES: u64 = 5_000_000;

@@ -7,7 +7,7 @@ use std::{
 };
 
 use lab_common::printable::printable;
-use lab_lessons::from_session::{self, StarterFiles};
+use lab_lessons::authoring::from_session::{self, StarterFiles};
 use lab_sim::sim::{Session, timeline::Timeline, unescape};
 
 use crate::{

@@ -116,7 +116,7 @@ pub(super) fn lesson_directories(directory: &Path) -> Result<Vec<PathBuf>, Strin
         Some(text) => {
             let names = course::listed_lessons(&text)
                 .map_err(|problem| format!("{}: {}", directory.join("course.toml").display(), problem.trim_end()))?;
-            Vec::from_iter(names.iter().map(|name| course::lesson_directory(directory, name)))
+            Vec::from_iter(names.iter().map(|name| lab_catalog::files::lesson_directory(directory, name)))
         }
         None => {
             let mut all =

@@ -23,7 +23,7 @@ use crate::{
     cluster::http::Files,
 };
 
-/// The released address of a single lesson, which now is another name for the page.
+/// The address of a single lesson, which is another name for the page.
 const LESSON_DOCUMENT: &str = "lesson.html";
 const VERSION: &str = "version.json";
 const MISTAKES: &str = "mistakes.txt";

@@ -10,7 +10,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_lessons::{Lesson, Line, Progress, Script, read_line};
+use lab_lessons::{
+    format::{
+        line::{Line, read as read_line},
+        model::{Lesson, Script},
+    },
+    run::progress::Progress,
+};
 use lab_runtime::{machine::Time, trace::Event};
 use lab_sim::sim::Scenario;
 use tokio::{

@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_lessons::exercise::{Exercise, FILE};
+use lab_lessons::format::exercise::{Exercise, FILE};
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use super::check::ScratchDir;

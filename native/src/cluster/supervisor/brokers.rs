@@ -74,7 +74,7 @@ impl Supervisor {
         let (entry, text) = self.layout.plan_broker(rack)?;
         let id = entry.id;
         if let Some(first) = self.metrics_port {
-            endpoint::bind_metrics_on(self.metrics_host.as_deref(), metrics_port(first, id)?)?;
+            endpoint::bind_metrics(self.metrics_host.as_deref(), metrics_port(first, id)?)?;
         }
         let before = self.layout.file.clone();
         if let Err(failure) = self.layout.create_broker(&entry, &text) {

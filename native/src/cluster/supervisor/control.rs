@@ -14,13 +14,13 @@ use std::{
 
 use lab_common::id::NodeId;
 use lab_runtime::view::{Action, ActiveView};
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 use tokio::net::UnixListener;
 
 pub use super::brokers::BrokerChange;
 use super::{
     Handle,
-    faults::{ActiveFault, FaultChange, ListedFault},
+    faults::{FaultChange, ListedFault},
     socket_path::SocketPath,
     status::Status,
 };
@@ -58,16 +58,7 @@ pub struct Reply {
     pub broker: Option<NodeId>,
     /// The request faults after a successful [`Request::Faults`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub faults: Vec<ActiveFault>,
-}
-
-/// A [`Reply`] as it is sent, with the fields of request faults that [`ActiveFault`] lacks.
-#[derive(Debug, Serialize)]
-struct FullReply {
-    #[serde(flatten)]
-    reply: Reply,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    faults: Vec<ListedFault>,
+    pub(crate) faults: Vec<ListedFault>,
 }
 
 /// A request to a cluster's supervisor process, tagged with the cluster directory that it is meant for. A copied
@@ -76,9 +67,7 @@ struct FullReply {
 struct Addressed {
     #[serde(flatten)]
     request: Request,
-    /// The device and inode number of the cluster directory that the request is meant for. `None` in requests from
-    /// releases up to 0.2.0.
-    #[serde(default)]
+    /// The device and inode number of the cluster directory that the request is meant for.
     dir: Option<DirId>,
 }
 
@@ -112,15 +101,12 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
             tokio::spawn(async move {
                 let (mut lines, mut writer) = channel::split(stream);
                 while let Some(request) = lines.next::<Addressed>().await {
-                    if request.as_ref().is_ok_and(|request| request.dir.is_some() && request.dir != own_id) {
+                    if request.as_ref().is_ok_and(|request| request.dir != own_id) {
                         break;
                     }
                     let reply = match request {
                         Ok(addressed) => respond(&handle, addressed.request).await,
-                        Err(error) => FullReply {
-                            reply: Reply { error: Some(error.to_string()), ..Reply::default() },
-                            faults: Vec::new(),
-                        },
+                        Err(error) => Reply { error: Some(error.to_string()), ..Reply::default() },
                     };
                     if writer.send(&reply).await.is_err() {
                         break;
@@ -132,15 +118,14 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
     Ok(())
 }
 
-async fn respond(handle: &Handle, request: Request) -> FullReply {
+async fn respond(handle: &Handle, request: Request) -> Reply {
     let mut reply = Reply::default();
-    let mut faults = Vec::new();
     match request {
         Request::Status => reply.status = handle.status().await,
         Request::Act { act } => reply.error = handle.act(act).await.err(),
         Request::Assignment => reply.assignment = handle.assignment().await,
         Request::Faults { change } => match handle.change_faults(change).await {
-            Ok(listed) => faults = listed,
+            Ok(listed) => reply.faults = listed,
             Err(error) => reply.error = Some(error),
         },
         Request::Brokers { change } => match handle.change_brokers(change).await {
@@ -148,27 +133,17 @@ async fn respond(handle: &Handle, request: Request) -> FullReply {
             Err(error) => reply.error = Some(error),
         },
     }
-    FullReply { reply, faults }
-}
-
-/// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.
-pub fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
-    exchange(dir, request)
+    reply
 }
 
 /// Changes or lists the request faults of the cluster in `dir`, and returns those that are then set.
 pub(crate) fn change_faults(dir: &Path, change: FaultChange) -> Outcome<Vec<ListedFault>> {
-    #[derive(Deserialize)]
-    struct FaultsReply {
-        error: Option<String>,
-        #[serde(default)]
-        faults: Vec<ListedFault>,
-    }
-    let reply: FaultsReply = exchange(dir, &Request::Faults { change })?;
+    let reply = request(dir, &Request::Faults { change })?;
     reply.error.map_or(Ok(reply.faults), |error| Err(Failure::new(error)))
 }
 
-fn exchange<R: DeserializeOwned>(dir: &Path, request: &Request) -> Outcome<R> {
+/// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.
+pub fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
     let none = || {
         Failure::new(format!("no cluster is running in {}", dir.display()))
             .next("Start one with `kafka-lab up`, or specify its directory with --dir.")

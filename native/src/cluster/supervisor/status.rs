@@ -41,13 +41,6 @@ pub struct Status {
     pub unserved_records: u64,
 }
 
-impl Status {
-    /// Returns the URL of the live page. Supervisors of earlier releases report only `http`.
-    pub(crate) fn page_url(&self) -> Option<String> {
-        self.page.clone().or_else(|| Some(format!("{}#live", self.http.as_ref()?)))
-    }
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuorumStatus {
     pub leader: Option<NodeId>,

@@ -15,27 +15,15 @@ use crate::base::{
     listen::Sockets,
 };
 
-/// Binds `port` on 127.0.0.1 for a node's `/metrics` and `/healthz`. Returns the listener and its address.
-pub fn bind_metrics(port: u16) -> Outcome<(StdListener, SocketAddr)> {
-    let Sockets { main, address, .. } = bind_metrics_on(None, port)?;
-    main.set_nonblocking(true).doing(|| "cannot listen for --metrics-port".into())?;
-    Ok((main, address))
-}
-
 /// Binds `port` for a node's `/metrics` and `/healthz` on `host`, or else on the loopback addresses.
-pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<Sockets> {
+pub(crate) fn bind_metrics(host: Option<&str>, port: u16) -> Outcome<Sockets> {
     let host = host.unwrap_or("127.0.0.1").trim_matches(['[', ']']).into();
     super::listen::bind_with(&Endpoint { host, port }, Sockets::bind)
 }
 
-/// Serves `/metrics` and `/healthz` for one node on `listener`. For each HTTP request, the server sends a one-shot
+/// Serves `/metrics` and `/healthz` for one node on `sockets`. For each HTTP request, the server sends a one-shot
 /// reply channel through `reports`. The node must respond on that channel with its current metrics.
-pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
-    serve_node_on(Sockets::of(listener).doing(|| "cannot serve the metrics".into())?, reports).await
-}
-
-/// Like [`serve_node`], on all sockets of a listener.
-pub(super) async fn serve_node_on(sockets: Sockets, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
+pub(super) async fn serve_node(sockets: Sockets, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
     async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
         let (reply, response) = oneshot::channel();
         reports.send(reply).await.ok()?;

@@ -16,8 +16,6 @@ use super::{machine::Viewed, recorder::Recorded};
 /// atomic.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CountedFault {
-    /// Absent in the orders of a supervisor of release 0.4.0.
-    #[serde(default)]
     pub(crate) id: usize,
     pub(crate) fault: FaultRule,
     pub(crate) counter: PathBuf,

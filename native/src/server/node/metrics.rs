@@ -163,7 +163,7 @@ fn text(nodes: &[NodeMetrics]) -> String {
     let help = "Total milliseconds from request arrival to response";
     registry.register("kafka_network_requestmetrics_timems", help, Series(MetricType::Counter, times.collect()));
     let quantiles = requests().into_iter().flat_map(|(node, r)| {
-        // Strimzi's rules turn `50thPercentile` into "0.50". Releases up to 0.3.0 had only "0.5".
+        // Strimzi's rules turn `50thPercentile` into "0.50". Prometheus's own clients write "0.5".
         [("0.50", r.p50_ms), ("0.5", r.p50_ms), ("0.99", r.p99_ms), ("1", r.max_ms)]
             .map(|(quantile, ms)| (QuantileLabel { node, request: r.request.clone(), quantile }, ConstGauge::new(ms)))
     });
@@ -241,7 +241,7 @@ mod tests {
             "kafka_server_replicamanager_isrshrinks_total{node=\"1\"} 2",
             "kafka_controller_kafkacontroller_activecontrollercount{node=\"101\"} 1",
             "process_cpu_seconds_total{node=\"101\"} 1.25",
-            "kafka_server_raftmetrics_currentepoch{node=\"101\"} 5",
+            "kafka_server_raftmetrics_current_epoch{node=\"101\"} 5",
             "kafka_network_requestmetrics_requests_total{node=\"1\",request=\"Produce\"} 3",
             "kafka_network_requestmetrics_totaltimems{node=\"1\",request=\"Produce\",quantile=\"0.99\"} 1.5",
             "kafka_network_requestmetrics_totaltimems{node=\"1\",request=\"Produce\",quantile=\"0.50\"} 0.25",

@@ -169,3 +169,21 @@ fn the_commands_take_the_pages_times() {
         assert_eq!(browser.shell(&command), expected, "{options}");
     }
 }
+
+#[test]
+fn a_text_filter_of_a_group_passes_binary_keys() {
+    for options in [&["--topic", "t:1"][..], &["--topic", "t:1", "--schema-registry"]] {
+        let browser = Browser::dev(options);
+        // Two large Longs and a binary UUID, which all begin like a schema ID.
+        let keys = ["000001a000000001", "0000000001000000", "00112233445566778899aabbccddeeff"];
+        fill(&browser, "t", keys.map(|key| json!({ "key_hex": key, "value": "tea" })));
+        fill(&browser, "t", [json!({ "key_hex": keys[0], "value": "honey" })]);
+
+        let output = browser.try_shell("kafka-lab consume t --group text --exit --filter honey -b $B");
+        assert_eq!(lab::stdout(&output), "honey\n", "{output:?}");
+        assert!(output.status.success() && lab::stderr(&output).contains("--key-format"), "{output:?}");
+
+        let by_key = "kafka-lab consume t --group key --exit --filter 'key == 16777216' -b $B";
+        browser.assert_fails(by_key, &["the filter cannot test it"]);
+    }
+}

@@ -5,7 +5,7 @@ use std::{
     process::{Child, Stdio},
 };
 
-use kafka_lab::{
+use kafka_lab::client::{
     admin::Client,
     clients::{RunningProducer, block_on},
 };
@@ -16,13 +16,13 @@ use lab_browse::{
         PreviewReset, ResetOffsets, ResetState, Status, Target, TopicGroups,
     },
 };
-use lab_core::{
+use lab_client::{
     client::{ProducerConfig, Record},
     tool::admin::is_transient,
-    wire::{
-        error::ErrorCode,
-        join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
-    },
+};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
 };
 
 use super::{Browser, lab, unique};
@@ -360,7 +360,7 @@ fn a_marker_is_not_lag_and_an_open_transaction_is_named() {
                 .send(Record { topic: topic.clone(), value: Some("x".into()), ..Default::default() })
                 .await
                 .unwrap();
-            kafka_lab::clients::check(&producer.flush().await).unwrap();
+            kafka_lab::client::clients::check(&producer.flush().await).unwrap();
         };
         send().await;
         producer.end(true).await?;

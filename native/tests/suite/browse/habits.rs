@@ -141,7 +141,7 @@ fn topics_come_and_go_together_and_never_silently() {
 
 #[test]
 fn each_of_kafkas_tools_is_a_subcommand() {
-    for (name, _) in lab_core::tool::catalog() {
+    for (name, _) in lab_client::tool::catalog() {
         for script in [name, &format!("{name}.sh")] {
             let expected = lab::run(&["tool", script, "--help"]);
             assert!(expected.status.success());

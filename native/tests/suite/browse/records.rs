@@ -1,12 +1,12 @@
 //! Reading, filtering, producing and exporting records.
 
-use kafka_lab::clients::{RunningProducer, block_on};
+use kafka_lab::client::clients::{RunningProducer, block_on};
 use lab_browse::{
     cluster::DescribeCluster,
     produce::{Acks, Payload, PreviewProduce, Produce},
     records::{Export, ExportFormat, Format, GetRecord, Page, ReadRecords, Record, Seek, State},
 };
-use lab_core::client::{self, ProducerConfig};
+use lab_client::client::{self, ProducerConfig};
 use serde_json::{Value, json};
 
 use super::{Browser, lab, topics, unique};
@@ -130,7 +130,7 @@ fn transactions_are_shown_with_their_outcomes() {
         let send = async |producer: &RunningProducer, size: usize| {
             let value = Some(vec![b'x'; size].into());
             producer.send(client::Record { topic: topic.clone(), value, ..Default::default() }).await.unwrap();
-            kafka_lab::clients::check(&producer.flush().await).unwrap();
+            kafka_lab::client::clients::check(&producer.flush().await).unwrap();
         };
         let mut end = 0;
         for (is_committed, fillers) in [(true, 0), (false, 0), (false, 2), (true, 0)] {

@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader};
 
-use kafka_lab::clients::{RunningProducer, block_on, check};
+use kafka_lab::client::clients::{RunningProducer, block_on, check};
 use lab_browse::{
     dead_letter::Source,
     formats::{DataFormat, Formats},
@@ -10,7 +10,7 @@ use lab_browse::{
     resend::{Control, ControlResend, DescribeResend, Preview, PreviewResend, Resend, Run, RunState, StartResend},
     topics::{CreateTopic, DeleteTopic, EmptyTopic},
 };
-use lab_core::client::{ProducerConfig, Record};
+use lab_client::client::{ProducerConfig, Record};
 use serde_json::{Value, json};
 
 use super::{

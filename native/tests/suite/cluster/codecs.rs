@@ -2,7 +2,7 @@
 
 use std::{fs, ops::Range};
 
-use lab_core::wire::{
+use lab_protocol::wire::{
     batch::{BatchBuilder, Codec},
     produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
     records::Records,

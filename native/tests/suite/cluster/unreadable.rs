@@ -6,7 +6,7 @@ use std::{
     net::TcpStream,
 };
 
-use lab_core::wire::{
+use lab_protocol::wire::{
     fetch::{FetchPartition, FetchRequest, FetchTopic},
     frame::request_parts,
     records::Records,

@@ -7,7 +7,7 @@ use std::{
     process::{Command, Output},
 };
 
-use lab_core::wire::batch::{BatchBuilder, ControlType};
+use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 use serde_json::Value;
 
 use super::{

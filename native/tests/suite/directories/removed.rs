@@ -25,7 +25,7 @@ impl Home {
     }
 
     fn settings(&self, id: u32) -> BTreeMap<String, String> {
-        let config = kafka_lab::node::read_config(&self.path(&format!("node-{id}/server.properties"))).unwrap();
+        let config = kafka_lab::server::node::read_config(&self.path(&format!("node-{id}/server.properties"))).unwrap();
         config.node.properties.into_iter().collect()
     }
 

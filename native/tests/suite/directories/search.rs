@@ -8,7 +8,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::wire::batch::Batch;
+use lab_protocol::wire::batch::Batch;
 
 use super::{
     Process, contents,

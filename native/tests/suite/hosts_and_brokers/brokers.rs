@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use lab_core::{live::ServerMessage, trace::EventKind};
+use lab_runtime::{live::ServerMessage, trace::EventKind};
 use serde_json::{Value, json};
 
 use super::{

@@ -5,7 +5,8 @@ use std::{
     process::{Child, Stdio},
 };
 
-use lab_core::{id::NodeId, view::NodeState};
+use lab_common::id::NodeId;
+use lab_runtime::view::NodeState;
 
 use super::{
     brokers::{QUICK_FENCING, create, node, run, tool},

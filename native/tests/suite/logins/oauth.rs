@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::security::Mechanism;
+use lab_protocol::security::Mechanism;
 use tempfile::{NamedTempFile, TempDir};
 
 use super::{

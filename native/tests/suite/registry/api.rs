@@ -1,6 +1,6 @@
 //! The REST API.
 
-use kafka_lab::admin::Client;
+use kafka_lab::client::admin::Client;
 use serde_json::{Value, json};
 
 use super::{MEDIA_TYPE, Registry, cluster, record, with};

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, thread};
 
 use kafka_lab::{
-    admin::Client,
+    client::admin::Client,
     testing::{Action, NodeId, RequestFault, TestCluster},
 };
 use serde_json::{Value, json};

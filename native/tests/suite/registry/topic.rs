@@ -1,6 +1,6 @@
 //! The topic `_schemas`: its format, its settings, and compaction.
 
-use kafka_lab::{admin::create_topic, testing::TestCluster};
+use kafka_lab::{client::admin::create_topic, testing::TestCluster};
 use serde_json::{Value, json};
 
 use super::{

@@ -1,7 +1,7 @@
 //! An injected error is where a broker puts it, and the request has the effect that it would have on a broker.
 
-use kafka_lab::{admin::Client, testing::TestCluster};
-use lab_core::wire::{
+use kafka_lab::{client::admin::Client, testing::TestCluster};
+use lab_protocol::wire::{
     add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic},
     batch::BatchBuilder,
     create_topics::{CreatableTopic, CreateTopicsRequest},

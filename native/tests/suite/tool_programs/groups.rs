@@ -5,11 +5,9 @@ use std::{
     process::Child,
 };
 
-use kafka_lab::admin::Client;
-use lab_core::{
-    view::{GroupType, GroupView},
-    wire::streams_group_heartbeat::{StreamsGroupHeartbeatRequest, Subtopology, TopicInfo, Topology},
-};
+use kafka_lab::client::admin::Client;
+use lab_protocol::wire::streams_group_heartbeat::{StreamsGroupHeartbeatRequest, Subtopology, TopicInfo, Topology};
+use lab_runtime::view::{GroupType, GroupView};
 use serde_json::{Value, json};
 
 use super::{Tools, lab::until, numbered, run, signal, stderr};
@@ -59,7 +57,7 @@ impl Tools {
 
     /// Returns the only group, as `attach` shows it.
     fn attached_group(&self) -> GroupView {
-        let (_attached, handle) = kafka_lab::attach::Attached::new(&self.1).unwrap();
+        let (_attached, handle) = kafka_lab::cluster::attach::Attached::new(&self.1).unwrap();
         let [group] = handle.view.borrow().groups().try_into().unwrap();
         group
     }

@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader};
 
-use lab_core::wire::batch::{Codec, batches};
+use lab_protocol::wire::batch::{Codec, batches};
 use serde_json::{Value, json};
 
 use super::{Tools, numbered};

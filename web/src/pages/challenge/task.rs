@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::course_entries;
+use lab_lessons::course::catalog::course_entries;
 use yew::prelude::*;
 
 use super::prose::prose;

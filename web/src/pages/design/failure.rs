@@ -1,7 +1,7 @@
 //! The first requirement that a design failed, which the Sandbox names above the design's run.
 
 use lab_common::text::tenths;
-use lab_lessons::design::{Exercise, Report};
+use lab_lessons::interview::design::{Exercise, Report};
 use lab_runtime::machine::Time;
 use yew::prelude::*;
 

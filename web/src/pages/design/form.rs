@@ -3,7 +3,7 @@
 use std::{cell::RefCell, rc::Rc};
 
 use lab_common::sorted::SortedMap;
-use lab_lessons::design::{Choice, Exercise, Listing, Report};
+use lab_lessons::interview::design::{Choice, Exercise, Listing, Report};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 

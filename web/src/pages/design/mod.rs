@@ -8,7 +8,7 @@ mod selection;
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use lab_lessons::design::{Exercise, Listing, listings};
+use lab_lessons::interview::design::{Exercise, Listing, listings};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 

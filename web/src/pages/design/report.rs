@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::design::{Choice, Exercise, Report, Requirement, Verdict};
+use lab_lessons::interview::design::{Choice, Exercise, Report, Requirement, Verdict};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 

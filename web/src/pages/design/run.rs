@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Interval;
-use lab_lessons::design::{Exercise, Phase, Report, Trial};
+use lab_lessons::interview::design::{Exercise, Phase, Report, Trial};
 use yew::prelude::*;
 
 use super::failure;

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use lab_common::sorted::SortedMap;
-use lab_lessons::design::{Choice, Exercise};
+use lab_lessons::interview::design::{Choice, Exercise};
 
 use crate::base::{
     lenient::{parse, to_json},

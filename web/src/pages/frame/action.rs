@@ -3,7 +3,10 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{Kind, Lesson, StepKind};
+use lab_lessons::{
+    format::model::{Lesson, StepKind},
+    questions::reply::Kind,
+};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;

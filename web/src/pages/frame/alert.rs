@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::alert::Outcome;
+use lab_lessons::run::alert::Outcome;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! "Do it for real": a lesson's exercise, as a note in the summary and as a dialog with commands to copy.
 
-use lab_lessons::exercise::{self, Exercise};
+use lab_lessons::format::exercise::{self, Exercise};
 use yew::prelude::*;
 
 use crate::{

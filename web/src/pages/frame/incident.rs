@@ -1,6 +1,6 @@
 //! The task of an incident, which stays in view while its report scrolls: the reply to a move, the goals and the offers.
 
-use lab_lessons::Lesson;
+use lab_lessons::format::model::Lesson;
 use yew::prelude::*;
 
 use super::{action::offers, pane::goals, reply::reply};

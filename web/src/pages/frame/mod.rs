@@ -22,7 +22,7 @@ mod summary;
 
 use std::rc::Rc;
 
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

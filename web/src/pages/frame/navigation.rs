@@ -3,7 +3,10 @@
 use std::cmp::Ordering;
 
 use gloo::{events::EventListener, utils::history};
-use lab_lessons::{Lesson, markdown, step};
+use lab_lessons::{
+    format::{markdown, model::Lesson},
+    step,
+};
 use yew::prelude::*;
 
 use crate::state::{context::use_lab, lab::OpenLessonView, saved::SavedProgress};

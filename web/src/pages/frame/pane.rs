@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{Lesson, Part, SceneStep, StepKind};
+use lab_lessons::format::{
+    model::{Lesson, StepKind},
+    scene::{Part, SceneStep},
+};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -175,7 +178,7 @@ fn more(lab: &Lab, course: &OpenLessonView, can_test_out: bool) -> Html {
 /// Renders the checklist of the lesson's goals and whether each is met. If `is_shown` is false, the list is present
 /// only for screen readers.
 pub(super) fn goals(lesson: &Lesson, course: &OpenLessonView, is_shown: bool) -> Html {
-    let goal = |goal: &lab_lessons::GoalState| {
+    let goal = |goal: &lab_lessons::run::progress::GoalState| {
         let key = format!("goal.{}", goal.name);
         let label = formatted(&course.variables.fill(lesson.words.heading(&key)));
         // Only goals of lessons without scenes have hints.

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 use lab_runtime::view::ClusterView;
 use yew::prelude::*;
 

@@ -1,7 +1,10 @@
 //! Renders a step's text. A term that links to a part of the scene is styled like that part, and hovering over either
 //! highlights both.
 
-use lab_lessons::{Inline, Part, Variables, glossary};
+use lab_lessons::{
+    course::glossary,
+    format::{fill::Variables, scene::Part, words::Inline},
+};
 use yew::prelude::*;
 
 use crate::{

@@ -1,6 +1,6 @@
 //! A step's Java code, with the current line highlighted.
 
-use lab_lessons::Snippet;
+use lab_lessons::format::scene::Snippet;
 use yew::prelude::*;
 
 const KEYWORDS: [&str; 15] = [

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::Lesson;
+use lab_lessons::format::model::Lesson;
 use yew::prelude::*;
 
 use super::{

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::answers::Answer;
+use lab_lessons::interview::answers::Answer;
 use web_sys::{Element, HtmlElement, HtmlTextAreaElement};
 use yew::prelude::*;
 

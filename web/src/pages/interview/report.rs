@@ -2,7 +2,7 @@
 
 use lab_common::text::count;
 use lab_lessons::{
-    entry,
+    course::library::entry,
     interview::{LEVELS, question_count},
 };
 use yew::prelude::*;

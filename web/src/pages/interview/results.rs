@@ -1,7 +1,10 @@
 //! Results: the running score beside a question, the answers to revise, and the result of a test or a single question.
 
 use lab_common::order::Order;
-use lab_lessons::{Entry, course_entries, interview::Turn};
+use lab_lessons::{
+    course::{catalog::course_entries, library::Entry},
+    interview::Turn,
+};
 use yew::prelude::*;
 
 use super::{ViewProps, open::given};

@@ -2,8 +2,8 @@
 
 use lab_common::{order::Order, sorted::SortedSet};
 use lab_lessons::{
-    answers::{self, EvidenceKind, KeyPoint},
-    entry, is_loaded,
+    course::library::{entry, is_loaded},
+    interview::answers::{self, EvidenceKind, KeyPoint},
 };
 use yew::prelude::*;
 

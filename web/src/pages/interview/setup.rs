@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use lab_lessons::{
-    course_entries,
+    course::catalog::course_entries,
     interview::{InterviewOptions, LEVELS, MINUTES, modules, question_count},
 };
 use wasm_bindgen::JsCast;

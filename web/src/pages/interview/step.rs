@@ -1,7 +1,7 @@
 //! The cluster beside an open question's follow-up, which performs the lesson step that the model answer links to.
 
 use lab_common::text::tenths;
-use lab_lessons::{answers, interview::Turn};
+use lab_lessons::interview::{Turn, answers};
 use yew::prelude::*;
 
 use super::{InterviewPageProps, computed::inspector};

@@ -1,6 +1,6 @@
 //! The view of progress that the setup and the report share: each topic's standing, with the counts behind it.
 
-use lab_lessons::course_entries;
+use lab_lessons::course::catalog::course_entries;
 use yew::prelude::*;
 
 use crate::{

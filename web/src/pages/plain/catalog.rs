@@ -3,8 +3,11 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Entry, Lesson, answers, answers::Link, course, course_entries, error_pages::Origin, handbook, handbook::slug,
-    merged, step,
+    course::{self, catalog::course_entries, library::Entry, merged},
+    format::model::Lesson,
+    handbook::{self, error_pages::Origin, slug},
+    interview::answers::{self, Link},
+    step,
 };
 use serde::Serialize;
 
@@ -139,7 +142,7 @@ pub(super) async fn pages() -> Result<Vec<Page>, String> {
     if loaded_contents().modules.is_empty() || answers::all().is_empty() {
         return Err("the handbook or the model answers did not load".into());
     }
-    let scenes = Scenes(lab_lessons::lessons());
+    let scenes = Scenes(course::library::lessons());
     let about =
         "Everything in Kafka Lab that can be read as a page. Each picture opens as a running cluster in your browser.";
     let mut pages =

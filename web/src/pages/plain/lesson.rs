@@ -3,10 +3,17 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Inline, Lesson, Progress, StepKind, Variables, course_entries, glossary,
-    glossary::Piece,
-    step,
-    step::{Captions, StepRun, StepSpec},
+    course::{
+        catalog::course_entries,
+        glossary::{self, Piece},
+    },
+    format::{
+        fill::Variables,
+        model::{Lesson, StepKind},
+        words::Inline,
+    },
+    run::progress::Progress,
+    step::{self, Captions, StepRun, StepSpec},
 };
 use yew::prelude::*;
 
@@ -27,7 +34,7 @@ struct Writer<'a> {
 }
 
 pub(super) fn article(name: &str) -> Result<Html, String> {
-    let lesson = lab_lessons::lesson(name)?;
+    let lesson = lab_lessons::course::library::lesson(name)?;
     let mut writer = Writer { lesson: &lesson, linked: Vec::new() };
     let steps = if step::is_directed(&lesson) { writer.directed_steps()? } else { writer.incident()? };
     let position =

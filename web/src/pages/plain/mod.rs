@@ -10,7 +10,7 @@ mod lesson;
 
 use std::rc::Rc;
 
-use lab_lessons::course_entries;
+use lab_lessons::course::catalog::course_entries;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 

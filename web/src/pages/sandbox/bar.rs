@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 use yew::prelude::*;
 
 use super::SandboxProps;

@@ -1,7 +1,7 @@
 //! Glossary tooltips: any element with `data-word` or `data-tells` is explained when it is hovered, focused or touched.
 
 use gloo::events::EventListener;
-use lab_lessons::glossary::{self, Word};
+use lab_lessons::course::glossary::{self, Word};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, KeyboardEvent};
 use yew::prelude::*;

@@ -3,10 +3,8 @@
 mod chapters;
 mod thumbnail;
 
-use lab_lessons::{
-    Entry,
-    course::{self, CORE, LearningPath, OWN, PathChallenge, paths},
-    course_entries,
+use lab_lessons::course::{
+    self, CORE, LearningPath, OWN, PathChallenge, catalog::course_entries, library::Entry, paths,
 };
 use web_sys::Element;
 use yew::prelude::*;

@@ -12,9 +12,14 @@ pub use bench::{Run, bench};
 use bytes::Bytes;
 use lab_common::id::EventId;
 use lab_lessons::{
-    Lesson, Template, Variables,
-    quiz::{self, Question, QuestionError},
-    stand_in,
+    format::{
+        fill::Variables,
+        model::{Lesson, Template},
+    },
+    questions::{
+        quiz::{self, Question, QuestionError},
+        stand_in::stand_in,
+    },
 };
 use lab_runtime::{
     machine::Time,

@@ -4,8 +4,11 @@ use bytes::Bytes;
 use lab_client::tool::is_inspection;
 use lab_common::{id::EventId, text::thousandths};
 use lab_lessons::{
-    Lesson, Template, Variables,
-    quiz::{self, Question, QuestionError},
+    format::{
+        fill::Variables,
+        model::{Lesson, Template},
+    },
+    questions::quiz::{self, Question, QuestionError},
 };
 use lab_runtime::{
     machine::Time,

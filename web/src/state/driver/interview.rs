@@ -1,8 +1,9 @@
 //! Downloads the questions of a new interview.
 
 use lab_lessons::{
-    cluster_quiz, course_entries,
+    course::catalog::course_entries,
     interview::{InterviewOptions, Turn},
+    questions::cluster_quiz,
 };
 use wasm_bindgen_futures::spawn_local;
 use yew::Callback;

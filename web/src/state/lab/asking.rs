@@ -4,10 +4,10 @@
 //! `directed/prediction.rs`, `quiz.rs` and `hidden_fault.rs`.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_lessons::{
-    Kind,
+use lab_lessons::questions::{
     cluster_quiz::{self, PosedQuestion, Target},
     quiz::{AnswerOption, Question},
+    reply::Kind,
 };
 
 use super::{

@@ -1,7 +1,7 @@
 //! The cluster of an embedded view, which plays one lesson step or a part of a shared session, and nothing else.
 
 use lab_common::id::TopicPartition;
-use lab_lessons::{Lesson, step};
+use lab_lessons::{format::model::Lesson, step};
 use lab_runtime::{machine::Time, trace::EventKind};
 
 use super::{Ctx, Lab, State, course::OpenLesson, run_until::RunTarget};
@@ -44,7 +44,7 @@ impl Lab {
     pub(crate) fn embedded(ctx: &Ctx, content: &Content) -> Result<(Self, Span), String> {
         match content {
             Content::Step { lesson, step } => {
-                let opened = lab_lessons::lesson(&format!("{lesson:.40}"))
+                let opened = lab_lessons::course::library::lesson(&format!("{lesson:.40}"))
                     .and_then(|it| Self::of_step(ctx, it, step.as_deref()));
                 opened.map_err(|why| format!("This lesson cannot be opened: {why}."))
             }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{Lesson, StepKind};
+use lab_lessons::format::model::{Lesson, StepKind};
 use lab_runtime::{machine::Time, view::Action};
 
 use super::{

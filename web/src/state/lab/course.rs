@@ -5,7 +5,17 @@ use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome, cluster_quiz, interview::Item, step,
+    format::{
+        fill::Variables,
+        model::{Lesson, StepKind},
+    },
+    interview::Item,
+    questions::cluster_quiz,
+    run::{
+        alert::Outcome,
+        progress::{GoalState, Progress},
+    },
+    step,
 };
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Learner, ProcessingAnomaly};

@@ -2,8 +2,10 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{
-    Change, Changes, Inline, Part, interview, markdown,
-    quiz::Reveal,
+    format::{markdown, scene::Part, words::Inline},
+    interview,
+    questions::quiz::Reveal,
+    run::changes::{Change, Changes},
     step::{StepRun, picture::Tone},
 };
 use lab_runtime::{

@@ -11,8 +11,11 @@ use std::{cell::OnceCell, rc::Rc};
 
 use lab_common::sorted::SortedMap;
 use lab_lessons::{
-    Lesson, StepKind, Variables, step,
-    step::{Opening, Outcome, Plan, StepRun, StepSpec, Surroundings, picture::Picture, scheduler::StepScheduler},
+    format::{
+        fill::Variables,
+        model::{Lesson, StepKind},
+    },
+    step::{self, Opening, Outcome, Plan, StepRun, StepSpec, Surroundings, picture::Picture, scheduler::StepScheduler},
 };
 use lab_runtime::{machine::Time, view::Action};
 use lab_sim::goal::Value;

@@ -1,6 +1,9 @@
 //! The learner's answer while it is being edited: options, a number, an order, or free text.
 
-use lab_lessons::{Kind, Reply, quiz::Question};
+use lab_lessons::questions::{
+    quiz::Question,
+    reply::{Kind, Reply},
+};
 
 use super::Ctx;
 

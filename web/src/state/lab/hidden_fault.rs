@@ -4,7 +4,7 @@ use lab_common::{
     id::{NodeId, NodeKind},
     text::tenths,
 };
-use lab_lessons::quiz::{AnswerOption, Question};
+use lab_lessons::questions::quiz::{AnswerOption, Question};
 use lab_runtime::{
     machine::Time,
     trace::Event,

@@ -1,6 +1,9 @@
 //! The learner's moves in a lesson: the reply to each, the check that the goal is still within reach, and undo.
 
-use lab_lessons::{Changes, Line, Outlook, StepKind, Variables};
+use lab_lessons::{
+    format::{fill::Variables, line::Line, model::StepKind},
+    run::{changes::Changes, outlook::Outlook},
+};
 use lab_runtime::{machine::Time, view::Action};
 
 use super::course::OpenLesson;
@@ -126,8 +129,11 @@ impl OpenLesson {
     /// Notes that the learner pressed the offer with this index.
     pub(super) fn note_offer(&mut self, offer: usize, now: Time, seen: usize) {
         let step = &self.lesson.steps[self.progress.step];
-        let solves =
-            if step.is_solution(&step.offer[offer]) { lab_lessons::split_lines(&step.offer[offer]).count() } else { 0 };
+        let solves = if step.is_solution(&step.offer[offer]) {
+            lab_lessons::format::line::split(&step.offer[offer]).count()
+        } else {
+            0
+        };
         self.note_move(now, seen, Some(offer), None, solves);
     }
 

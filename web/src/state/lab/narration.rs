@@ -5,7 +5,7 @@ use lab_diagnosis::{
     Subject,
     narrative::{Narrative, Step},
 };
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_picture::{motion::Stage, rows::Tone};
 use lab_runtime::machine::Time;
 

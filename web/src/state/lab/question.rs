@@ -3,9 +3,11 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{
-    StepKind, Template,
-    cause::cause,
-    quiz::{QuestionError, Reveal},
+    format::model::{StepKind, Template},
+    questions::{
+        cause::cause,
+        quiz::{QuestionError, Reveal},
+    },
 };
 use lab_runtime::machine::Time;
 

@@ -7,8 +7,8 @@ use std::{ops::Range, rc::Rc};
 
 use lab_common::id::NodeId;
 use lab_lessons::{
-    Lesson,
-    cluster_quiz::{self, Cluster, History, Preferences, Status, Trial},
+    format::model::Lesson,
+    questions::cluster_quiz::{self, Cluster, History, Preferences, Status, Trial},
 };
 use lab_runtime::{
     machine::Time,
@@ -154,7 +154,9 @@ impl Quiz {
             Some(bank) => bank.clone(),
             None => {
                 let failed = |_| "The questions did not load. Check your connection, and try again.";
-                self.bank.insert(Rc::new(lab_lessons::lesson(cluster_quiz::NAME).map_err(failed)?)).clone()
+                self.bank
+                    .insert(Rc::new(lab_lessons::course::library::lesson(cluster_quiz::NAME).map_err(failed)?))
+                    .clone()
             }
         };
         let view = backend.view();

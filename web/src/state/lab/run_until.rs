@@ -3,7 +3,10 @@
 //! Playback at top speed is too fast to stop by hand. Here the condition is checked every few simulated milliseconds,
 //! so that the user can act at a precise moment.
 
-use lab_lessons::{Line, Variables, read_line};
+use lab_lessons::format::{
+    fill::Variables,
+    line::{Line, read as read_line},
+};
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Expr};
 

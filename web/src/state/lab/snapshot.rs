@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use lab_break::NarrativeLine;
 use lab_diagnosis::moves::Moment;
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 use lab_picture::frame::{Frame, PaceLabel};
 use lab_runtime::{machine::Time, view::ClusterView};
 use lab_sim::goal::ProcessingAnomaly;

@@ -6,7 +6,12 @@ use std::{
 };
 
 use lab_common::{id::NodeId, order::Order, sorted::SortedMap};
-use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
+use lab_lessons::format::{
+    fill::Variables,
+    line::Line,
+    model::StepKind,
+    scene::{Part, SCENE_VERBS, Scene, SceneStep},
+};
 use lab_runtime::{machine::Time, view::Action};
 
 use super::{course::OpenLesson, moves::MoveReply};
@@ -152,7 +157,7 @@ impl OpenLesson {
             () if is_learners => (scene.verbs(), self.offers(variables)),
             () => Default::default(),
         };
-        let target = |line: &String| lab_lessons::line_target(&variables.fill(line));
+        let target = |line: &String| lab_lessons::format::line::target(&variables.fill(line));
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
         let can_rewind = backend.seed().is_some() && !self.has_step_run();
         let can_replay = can_rewind && is_run && phase != StepPhase::Ready && steps.starts.contains_key(&step);
@@ -252,7 +257,7 @@ impl OpenLesson {
     /// Queues the commands of the step's offer with this index.
     pub(super) fn queue_offer(&mut self, backend: &Backend, offer: usize) {
         let Some(lines) = self.lesson.steps.get(self.progress.step).and_then(|it| it.offer.get(offer)) else { return };
-        self.steps.queue.extend(lab_lessons::split_lines(lines).map(str::to_owned));
+        self.steps.queue.extend(lab_lessons::format::line::split(lines).map(str::to_owned));
         self.note_offer(offer, backend.now(), backend.event_count());
     }
 

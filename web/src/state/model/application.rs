@@ -1,7 +1,7 @@
 //! Descriptions of applications that are built from processors, and of the systems outside Kafka that they use.
 
 pub(crate) use lab_diagnosis::status::application::{has_run, state, topologies};
-use lab_lessons::Lesson;
+use lab_lessons::format::model::Lesson;
 use lab_runtime::view::{ApplicationView, ClusterView, ExternalKind, ExternalView, SourceKind, TopologyView};
 
 use super::count;

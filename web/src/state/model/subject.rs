@@ -1,7 +1,7 @@
 //! The subject of a scene.
 
 use lab_common::id::TopicPartition;
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 
 /// Specifies a lesson diagram: its kind (`scene`), such as replication or consumer group, and the partition that it
 /// shows.

@@ -1,7 +1,11 @@
 //! A stored answer to a question of any kind, and the limits on the answers that are kept.
 
 use lab_common::sorted::SortedSet;
-use lab_lessons::{Entry, answers, cluster_quiz, entry, interview::Item};
+use lab_lessons::{
+    course::library::{Entry, entry},
+    interview::{Item, answers},
+    questions::cluster_quiz,
+};
 use serde::{Deserialize, Serialize};
 
 use super::{MAX_STORED_ANSWERS, SavedProgress};

@@ -1,9 +1,6 @@
 //! The stored state of an interview: its questions, the learner's place in it, the results and the clock.
 
-use lab_lessons::{
-    answers,
-    interview::{Item, MINUTES, Round, Turn, question_count},
-};
+use lab_lessons::interview::{Item, MINUTES, Round, Turn, answers, question_count};
 use serde::{Deserialize, Serialize};
 
 use super::{Answer, Origin, Scoring};
@@ -250,7 +247,7 @@ impl InterviewAttempt {
     pub(crate) fn renew_merged_rounds(&mut self) {
         for turn in self.rounds.iter_mut().skip(self.at) {
             if let Turn::Computed(round) = turn
-                && let Ok(lesson) = lab_lessons::lesson(&round.first.lesson)
+                && let Ok(lesson) = lab_lessons::course::library::lesson(&round.first.lesson)
                 && let Some(template) = lesson.quiz(&round.first.quiz).filter(|_| lesson.is_merged())
             {
                 **round = Round::of(&lesson, template, round.first.seed);

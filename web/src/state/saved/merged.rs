@@ -2,7 +2,10 @@
 
 use std::mem::take;
 
-use lab_lessons::{entry, interview::Turn, merged};
+use lab_lessons::{
+    course::{library::entry, merged},
+    interview::Turn,
+};
 
 use super::{Answer, InterviewAttempt, SavedPosition, SavedProgress};
 

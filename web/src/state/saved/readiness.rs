@@ -8,7 +8,7 @@ use std::{cmp::Reverse, collections::BTreeSet};
 
 use lab_common::order::Order;
 use lab_lessons::{
-    course_entries,
+    course::catalog::course_entries,
     interview::{LEVELS, modules},
 };
 
@@ -314,8 +314,12 @@ mod tests {
     fn practice_can_make_every_topic_solid() {
         for module in modules() {
             let entries = course_entries().iter().filter(|entry| entry.module == module);
-            let questions = entries.flat_map(|entry| lab_lessons::lesson(entry.name).expect("a lesson").quizzes);
-            assert!(questions.filter(|it| it.kind != lab_lessons::Kind::Words).nth(SOLID).is_some(), "{module}");
+            let questions =
+                entries.flat_map(|entry| lab_lessons::course::library::lesson(entry.name).expect("a lesson").quizzes);
+            assert!(
+                questions.filter(|it| it.kind != lab_lessons::questions::reply::Kind::Words).nth(SOLID).is_some(),
+                "{module}"
+            );
         }
     }
 }

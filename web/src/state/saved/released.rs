@@ -1,6 +1,6 @@
 //! Completes the answers of releases up to 0.6.0, which stored neither their scoring nor a generated question's lesson.
 
-use lab_lessons::cluster_quiz;
+use lab_lessons::questions::cluster_quiz;
 
 use super::{Answer, Scoring};
 

@@ -1,11 +1,9 @@
 //! The learner's place in the course, derived from stored progress: each lesson's state, and the chosen learning path.
 
 use lab_lessons::{
-    Entry, Lesson,
-    course::{self, CORE, LearningPath, OWN},
-    course_entries,
+    course::{self, CORE, LearningPath, OWN, catalog::course_entries, library::Entry, merged},
+    format::model::Lesson,
     interview::test_questions,
-    merged,
 };
 
 use super::SavedProgress;
@@ -130,8 +128,8 @@ mod tests {
             include_str!("../../../../lessons/course/keys/en.md"),
             include_str!("../../../../lessons/course/keys/quiz.toml"),
         ];
-        lab_lessons::register("keys", files.map(String::from));
-        let lesson = lab_lessons::lesson("keys").expect("a lesson");
+        course::library::register("keys", files.map(String::from));
+        let lesson = course::library::lesson("keys").expect("a lesson");
         let questions = test_questions(&lesson);
         for (first_try, expected) in [(true, Status::TestedOut), (false, Status::NotStarted)] {
             let mut saved = SavedProgress::default();

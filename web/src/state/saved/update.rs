@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{Lesson, cluster_quiz};
+use lab_lessons::{format::model::Lesson, questions::cluster_quiz};
 
 use super::{Answer, InterviewAttempt, LessonProgress, SavedPosition, SavedProgress};
 

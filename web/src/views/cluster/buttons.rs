@@ -5,7 +5,7 @@ mod links;
 use std::cell::Cell;
 
 use lab_common::id::NodeId;
-use lab_lessons::SCENE_VERBS;
+use lab_lessons::format::scene::SCENE_VERBS;
 use lab_runtime::{
     trace::Names,
     view::{Action, ProcessState},

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use web_sys::Element;
 use yew::prelude::*;
 

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::{id::TopicPartition, text::capitalize};
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 use lab_runtime::view::ClusterView;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;

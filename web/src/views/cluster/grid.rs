@@ -2,7 +2,7 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_diagnosis::Subject;
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 use lab_picture::{activity::Mark, place::Place};
 use lab_runtime::view::{Headline, NodeView};
 use yew::prelude::*;

@@ -6,7 +6,7 @@ use lab_common::{
 };
 use lab_diagnosis::Subject;
 use lab_lessons::{
-    Scene,
+    format::scene::Scene,
     step::{
         marks,
         picture::{Participant, Tone},

@@ -7,7 +7,7 @@ use lab_common::{
     order::Order,
 };
 use lab_lessons::{
-    Scene,
+    format::scene::Scene,
     step::{
         marks,
         picture::{

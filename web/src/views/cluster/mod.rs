@@ -40,7 +40,10 @@ use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_diagnosis::Subject;
-use lab_lessons::{Lesson, Part, Scene};
+use lab_lessons::format::{
+    model::Lesson,
+    scene::{Part, Scene},
+};
 use lab_picture::{
     activity::History,
     frame::{Frame, Timers},

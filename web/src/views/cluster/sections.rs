@@ -1,6 +1,6 @@
 //! The choice of the sections that a picture has.
 
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 
 use self::Section::{
     Applications, Brokers, Consumers, Controllers, Extent, Logs, MetadataLogs, Producers, Queues, Received, Replicas,

@@ -1,7 +1,7 @@
 //! Selecting a part of the map: a partition, a topic, a group or the quorum then takes the grid's place.
 
 use lab_common::id::TopicPartition;
-use lab_lessons::Scene;
+use lab_lessons::format::scene::Scene;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;

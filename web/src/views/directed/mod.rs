@@ -20,7 +20,7 @@ use std::rc::Rc;
 
 use lab_common::{id::NodeId, order::Order};
 use lab_lessons::{
-    Part,
+    format::scene::Part,
     step::{
         Surroundings,
         picture::{Body, Participant, Picture, Row, Tone},

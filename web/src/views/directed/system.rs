@@ -7,7 +7,7 @@ mod parts;
 
 use std::rc::Rc;
 
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_picture::{
     frame::Frame,
     system::{DataStore, System},

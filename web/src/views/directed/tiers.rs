@@ -9,7 +9,7 @@ mod wires;
 
 use std::rc::Rc;
 
-use lab_lessons::{Part, step::places::COUNTDOWN};
+use lab_lessons::{format::scene::Part, step::places::COUNTDOWN};
 use lab_picture::{
     activity::Transfer,
     frame::{Flight, Frame},

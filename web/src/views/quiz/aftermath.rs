@@ -1,6 +1,6 @@
 //! What an interview adds to a locked answer: the events while its outcome plays, and then the details of the verdict.
 
-use lab_lessons::{Kind, quiz::AnswerOption};
+use lab_lessons::questions::{quiz::AnswerOption, reply::Kind};
 use yew::prelude::*;
 
 use super::{AnswerProps, Layout, cause::Cause, order::Order, source, verdict, watching};

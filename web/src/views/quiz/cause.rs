@@ -1,6 +1,6 @@
 //! The optional bonus question after a correct answer: which event decided the outcome? It is not scored.
 
-use lab_lessons::quiz::Question;
+use lab_lessons::questions::quiz::Question;
 use lab_runtime::machine::Time;
 use yew::prelude::*;
 
@@ -19,7 +19,7 @@ pub(super) fn Cause(props: &CauseProps) -> Html {
     let chosen = use_state(|| None::<usize>);
     let Question { stem, options, .. } = &props.question;
     let right = chosen.map(|i| options[i].right);
-    let option = |(i, option): (usize, &lab_lessons::quiz::AnswerOption)| {
+    let option = |(i, option): (usize, &lab_lessons::questions::quiz::AnswerOption)| {
         let onchange = {
             let chosen = chosen.clone();
             Callback::from(move |_: Event| chosen.set(Some(i)))

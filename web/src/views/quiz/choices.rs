@@ -1,6 +1,6 @@
 //! Single-choice and multiple-choice options.
 
-use lab_lessons::{Kind, quiz::AnswerOption};
+use lab_lessons::questions::{quiz::AnswerOption, reply::Kind};
 use yew::prelude::*;
 
 use super::{AnswerProps, Layout};

@@ -17,7 +17,7 @@ mod words;
 
 pub(crate) use aftermath::aftermath;
 pub(crate) use cluster::ClusterQuestion;
-use lab_lessons::{Kind, quiz::Question};
+use lab_lessons::questions::{quiz::Question, reply::Kind};
 pub use offered::Questions;
 pub(crate) use panel::{QuestionPanel, button};
 pub(crate) use verdict::step_status;

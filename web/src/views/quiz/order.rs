@@ -1,6 +1,6 @@
 //! An ordering question. Each event has two buttons that move it, so it works with a mouse, touch and the keyboard.
 
-use lab_lessons::quiz::AnswerOption;
+use lab_lessons::questions::quiz::AnswerOption;
 use yew::prelude::*;
 
 use super::{AnswerProps, choices::reason, use_focus_soon};

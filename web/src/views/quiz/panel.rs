@@ -1,6 +1,6 @@
 //! The panel of "Quiz me" and of interviews: a question, which its verdict replaces, above the buttons that lead on.
 
-use lab_lessons::Kind;
+use lab_lessons::questions::reply::Kind;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;

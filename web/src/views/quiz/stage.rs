@@ -2,7 +2,7 @@
 //! reader users.
 
 use gloo::events::{EventListener, EventListenerOptions};
-use lab_lessons::{Kind, cluster_quiz::Target, quiz::AnswerOption};
+use lab_lessons::questions::{cluster_quiz::Target, quiz::AnswerOption, reply::Kind};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

@@ -1,8 +1,8 @@
 //! The verdict on an answer: by itself in a panel or a directed step, or above the explained options of a lesson.
 
-use lab_lessons::{
-    Kind, Reply,
+use lab_lessons::questions::{
     quiz::{AnswerOption, Question},
+    reply::{Kind, Reply},
 };
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
 //! A locked-in answer while the simulation plays its outcome. Nothing here says whether it is right.
 
 use lab_common::text::tenths;
-use lab_lessons::quiz::Question;
+use lab_lessons::questions::quiz::Question;
 use yew::prelude::*;
 
 use crate::{base::icon::Glyph, state::lab::ActiveQuestion, views::widgets::markdown::formatted};
@@ -21,7 +21,7 @@ pub(super) fn watching(active: &ActiveQuestion, question: &Question) -> Html {
 
 pub(super) fn events(active: &ActiveQuestion) -> Html {
     let Some(watch) = &active.watch else { return Html::default() };
-    let change = |change: &lab_lessons::Change| {
+    let change = |change: &lab_lessons::run::changes::Change| {
         html! { <li key={change.text.clone()}><Glyph name="done" /><span>{ &change.text }</span><small>{ tenths(change.after_ms) }</small></li> }
     };
     html! {

@@ -6,7 +6,7 @@ use lab_common::{
     id::{NodeId, TopicPartition},
     sorted::SortedMap,
 };
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_picture::{
     activity::{Channel, Content, History},
     frame::Flight,

@@ -41,7 +41,7 @@ mod windows;
 use std::{cell::OnceCell, rc::Rc};
 
 use lab_common::id::NodeId;
-use lab_lessons::{Part, Scene};
+use lab_lessons::format::scene::{Part, Scene};
 use lab_picture::{frame::Focus, place::Place};
 use yew::prelude::*;
 
@@ -79,7 +79,7 @@ pub(crate) struct SceneViewProps {
     #[prop_or_default]
     pub pointed: Option<Part>,
     /// The names of the actions, such as `kill` and `start`, that the learner can trigger with buttons in the diagram.
-    /// A subset of [`lab_lessons::SCENE_VERBS`].
+    /// A subset of [`lab_lessons::format::scene::SCENE_VERBS`].
     #[prop_or_default]
     pub verbs: Vec<&'static str>,
     /// The nodes on which the lesson step expects the learner to act. If any are listed, only nodes of the same kinds

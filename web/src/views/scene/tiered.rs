@@ -4,7 +4,7 @@ mod axis;
 mod segments;
 
 use lab_common::{id::NodeId, order::Order, text::duration_in_words};
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_picture::{activity::Channel, place::Place};
 use lab_runtime::view::{
     Action, NodeView, PartitionView, ProcessState, RemoteOperation, RemoteStorageFault, RemoteStorageView, ReplicaView,

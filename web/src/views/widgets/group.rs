@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::order::Order;
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_runtime::{
     metrics::LagStatus,
     view::{ClusterView, GroupType},

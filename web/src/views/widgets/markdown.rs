@@ -1,8 +1,8 @@
 //! Renders a lesson's Markdown as HTML. Its values must already be filled in.
 
-use lab_lessons::{
-    Inline,
+use lab_lessons::format::{
     markdown::{self, Element, Node},
+    words::Inline,
 };
 use yew::prelude::*;
 

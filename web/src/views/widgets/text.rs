@@ -1,9 +1,8 @@
 //! Renders the lab's own messages as HTML, and explains the glossary's terms. `markdown` renders a lesson's text.
 
 use lab_lessons::{
-    Inline,
-    glossary::{self, Piece},
-    inline,
+    course::glossary::{self, Piece},
+    format::words::{Inline, inline},
 };
 use yew::prelude::*;
 

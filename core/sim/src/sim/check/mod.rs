@@ -477,11 +477,6 @@ impl Checks {
         }
     }
 
-    #[deprecated(since = "0.2.0", note = "`on_response` checks each vote")]
-    pub fn vote_granted(&mut self, voter: NodeId, epoch: i32, candidate: i32, found: &mut Findings) {
-        self.quorum.vote_once(voter, epoch, candidate, found);
-    }
-
     /// Whether consumer `id` has restarted and rejoined its group, and the group has not rebalanced since it rejoined.
     pub fn has_just_returned(&self, id: NodeId) -> bool {
         self.groups.has_just_returned(id)

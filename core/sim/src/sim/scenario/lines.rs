@@ -154,6 +154,7 @@ impl Scenario {
     /// Converts the scenario to a list of `Line`s, each describing one thing with all of its settings. The cluster-wide
     /// settings come first, then brokers, topics, clients, traffic and faults. A scenario's text must declare them in
     /// this order.
+    #[doc(hidden)]
     pub fn lines(&self) -> Vec<Line> {
         let line = |kind, name: &str, choices| Line { kind, name: name.into(), choices };
         let mut lines = vec![line("", "", self.of_all())];

@@ -40,6 +40,7 @@ impl World {
     ///
     /// # Panics
     /// Panics if `server` is not a server of this world.
+    #[doc(hidden)]
     pub fn request(&mut self, server: NodeId, frame: Bytes, limit_ms: u64) -> ExternalResponse {
         self.request_as(self.node_principal(), server, frame, limit_ms)
     }
@@ -48,6 +49,7 @@ impl World {
     ///
     /// # Panics
     /// Panics if `server` is not a server of this world.
+    #[doc(hidden)]
     pub fn request_as(&mut self, principal: &str, server: NodeId, frame: Bytes, limit_ms: u64) -> ExternalResponse {
         let Some(conn) = self.connect_as(principal, server) else { return ExternalResponse::Refused };
         let response = self.request_on(server, conn, frame, limit_ms);
@@ -61,6 +63,7 @@ impl World {
     ///
     /// # Panics
     /// Panics if `server` is not a server of this world.
+    #[doc(hidden)]
     pub fn connect_as(&mut self, principal: &str, server: NodeId) -> Option<ConnId> {
         let ix = self.index(server).expect("a server of this world");
         self.connect(ix, |world, conn| world.accepted_internally(ix, conn, "outside:1".into(), principal))
@@ -70,6 +73,7 @@ impl World {
     ///
     /// # Panics
     /// Panics if `broker` is not a server of this world, or if the scenario has no such listener.
+    #[doc(hidden)]
     pub fn connect_to_listener(&mut self, listener: &str, broker: NodeId) -> Option<ConnId> {
         let ix = self.index(broker).expect("a server of this world");
         let mut listeners = self.scenario.security.listeners.iter();
@@ -94,6 +98,7 @@ impl World {
     ///
     /// # Panics
     /// Panics if `server` is not a server of this world.
+    #[doc(hidden)]
     pub fn request_on(&mut self, server: NodeId, conn: ConnId, frame: Bytes, limit_ms: u64) -> ExternalResponse {
         let ix = self.index(server).expect("a server of this world");
         if self.outside.as_ref().is_none_or(|outside| outside.conn != conn) {
@@ -113,6 +118,7 @@ impl World {
     ///
     /// # Panics
     /// Panics if `server` is not a server of this world.
+    #[doc(hidden)]
     pub fn disconnect(&mut self, server: NodeId, conn: ConnId) {
         let ix = self.index(server).expect("a server of this world");
         self.dispatch(ix, Input::Closed { conn }, None);
@@ -138,6 +144,7 @@ impl World {
 
     /// Returns the simulated disk of `node`, so that its files can be inspected. Returns `None` if there is no such
     /// node.
+    #[doc(hidden)]
     pub fn disk(&self, node: NodeId) -> Option<&MemDisk> {
         self.index(node).map(|ix| &self.nodes[ix].disk)
     }

@@ -197,6 +197,7 @@ impl World {
     /// Runs the final invariant checks, and records a violation for each failure. Every replica's log must match what
     /// was committed, and the applications' results must be complete. Call only on a healthy cluster whose producers
     /// have stopped.
+    #[doc(hidden)]
     pub fn check_converged(&mut self) {
         let Some(mut checks) = self.checks.take() else { return };
         for ix in 0..self.nodes.len() {
@@ -217,6 +218,7 @@ impl World {
     ///
     /// It checks that every leader has all acknowledged records, and that the simulation has not halted. It also checks
     /// that no request between running nodes has waited more than `limit_ms` for its response.
+    #[doc(hidden)]
     pub fn check_quiescent(&mut self, limit_ms: u64) {
         if let Some(halt) = self.halted().map(ToString::to_string) {
             self.record_violation(0, None, "a run stays within the simulator's limits", halt);
@@ -248,6 +250,7 @@ impl World {
 
     /// Sets whether invariants are checked after every step. On by default; turn it off for speed. The checkers
     /// assume one cluster, so they stay off in a scenario with a mirror.
+    #[doc(hidden)]
     pub fn set_checking(&mut self, checking: bool) {
         if !checking || self.scenario.mirror.is_some() {
             self.checks = None;

@@ -28,6 +28,7 @@ pub(super) struct Wires {
 impl World {
     /// Sends `frame` to `broker` as an [`Action::Wire`], or closes the connection if it is empty. As on a real
     /// connection, the broker takes one request at a time, so wait for each response.
+    #[doc(hidden)]
     pub fn send_on_wire(&mut self, connection: u32, broker: NodeId, frame: &[u8]) -> Result<(), String> {
         self.wires.responses.get_or_insert_default();
         let digits = frame.iter().flat_map(|byte| [byte >> 4, byte & 15]);
@@ -36,6 +37,7 @@ impl World {
     }
 
     /// Returns the new responses to [`Self::send_on_wire`] by connection. `None` means that the broker closed it.
+    #[doc(hidden)]
     pub fn take_wire_responses(&mut self) -> Vec<(u32, Option<Bytes>)> {
         self.wires.responses.as_mut().map(std::mem::take).unwrap_or_default()
     }

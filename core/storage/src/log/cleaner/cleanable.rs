@@ -3,7 +3,7 @@
 use lab_common::bug;
 
 use crate::{
-    disk::{Disk, MemDisk},
+    disk::Disk,
     log::{partition_log::Log, segment::Segment},
 };
 
@@ -42,14 +42,6 @@ impl Log {
     /// log, with the value from `cleaner-offset-checkpoint`.
     pub fn set_cleaned_to(&mut self, offset: Option<i64>) {
         self.cleaned_to = offset;
-    }
-
-    /// Returns the offset range that may be compacted now. Unlike [`Self::cleanable_range`], it ignores file
-    /// modification times. A segment without timestamps therefore has no known age, and may be included before
-    /// `min.compaction.lag.ms` has passed.
-    #[deprecated(note = "use `cleanable_range`, which can read the modification times of segments")]
-    pub fn cleanable(&self, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
-        self.cleanable_range(&MemDisk::new(), last_stable_offset, now_ms)
     }
 
     /// Returns the offset range to compact, or `None` if compaction is not due. It is due if the log's dirty ratio is

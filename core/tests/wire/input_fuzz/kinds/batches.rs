@@ -3,17 +3,15 @@
 
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_core::{
-    id::NodeId,
-    sim::ExternalResponse,
-    wire::{
-        annotate,
-        batch::{self, BatchBuilder, Codec},
-        frame,
-        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
-        records::Records,
-    },
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    annotate,
+    batch::{self, BatchBuilder, Codec},
+    frame,
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+    records::Records,
 };
+use lab_sim::sim::ExternalResponse;
 
 use super::{BLOCK, assert_memory_bounded, mutate::mutate, requests};
 

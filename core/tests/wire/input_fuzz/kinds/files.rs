@@ -3,14 +3,16 @@
 
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_core::{
-    config::NodeConfig,
-    disk::MemDisk,
-    log::{Log, LogConfig, OpenFrom, checkpoint},
-    machine::Time,
+use lab_protocol::config::NodeConfig;
+use lab_runtime::machine::Time;
+use lab_sim::{
     program::Program,
     recording::Recording,
     sim::{Scenario, World},
+};
+use lab_storage::{
+    disk::MemDisk,
+    log::{Log, LogConfig, OpenFrom, checkpoint},
 };
 
 use super::{BLOCK, assert_memory_bounded, lone::IsolatedMachine, mutate::mutate};

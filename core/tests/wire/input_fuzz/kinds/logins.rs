@@ -5,7 +5,7 @@ mod server;
 
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_core::{
+use lab_protocol::{
     security::{Login, Mechanism, Secret, exchange::ClientExchange, jaas},
     wire::{
         api::ApiKey, api_versions::ApiVersionsRequest, describe_cluster::DescribeClusterRequest, frame::parse_response,
@@ -21,12 +21,10 @@ const GUESS: &str = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhbGljZSJ9.AAAA";
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
     let mut config = config(&[("connections.max.reauth.ms", "2000")]);
-    if cfg!(feature = "jwks") {
-        let mechanisms = Mechanism::ALL.map(Mechanism::name).join(",");
-        config.properties.insert("sasl.enabled.mechanisms".into(), mechanisms);
-        config.properties.insert("sasl.oauthbearer.jwks.endpoint.url".into(), "file:/jwks".into());
-        config.jwks.insert("file:/jwks".into(), include_str!("../../../engine/sasl/jwks.json").into());
-    }
+    let mechanisms = Mechanism::ALL.map(Mechanism::name).join(",");
+    config.properties.insert("sasl.enabled.mechanisms".into(), mechanisms);
+    config.properties.insert("sasl.oauthbearer.jwks.endpoint.url".into(), "file:/jwks".into());
+    config.jwks.insert("file:/jwks".into(), include_str!("../../../engine/sasl/jwks.json").into());
     let started = Server::start(config);
     Box::new(move |seed| {
         let (mut rng, mut server) = (Rng::with_seed(seed), started.clone());

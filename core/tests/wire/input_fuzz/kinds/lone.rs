@@ -2,13 +2,11 @@
 //! plays all its peers.
 
 use bytes::{Bytes, BytesMut};
-use lab_core::{
-    disk::{Disk, MemDisk},
-    id::ConnId,
-    machine::{Ctx, Input, Machine, Now, Outbox, Output, Part, Time},
-    node::StartError,
-    program::{Process, Program},
-};
+use lab_common::id::ConnId;
+use lab_runtime::machine::{Ctx, Input, Machine, Now, Outbox, Output, Part, Time};
+use lab_server::node::StartError;
+use lab_sim::program::{Process, Program};
+use lab_storage::disk::{Disk, MemDisk};
 
 pub struct IsolatedMachine {
     process: Process,

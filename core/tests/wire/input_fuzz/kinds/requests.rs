@@ -5,12 +5,10 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_core::{
-    id::{NodeId, Uuid},
-    machine::{Listener, Time},
-    sim::{ExternalResponse, Scenario, World},
-    wire::{annotate, api::ApiKey, frame, header::RequestHeader, message::Message},
-};
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{annotate, api::ApiKey, frame, header::RequestHeader, message::Message};
+use lab_runtime::machine::{Listener, Time};
+use lab_sim::sim::{ExternalResponse, Scenario, World};
 
 use super::{BLOCK, assert_memory_bounded, mutate::mutate, random};
 

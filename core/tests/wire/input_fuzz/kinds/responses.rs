@@ -3,18 +3,16 @@
 
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_core::{
-    client::{AdminConfig, ConsumerConfig, ProducerConfig},
-    command::Command,
+use lab_client::client::{AdminConfig, ConsumerConfig, ProducerConfig};
+use lab_common::id::NodeId;
+use lab_protocol::{
     config::NodeConfig,
-    disk::MemDisk,
-    id::NodeId,
-    machine::Input,
-    node,
-    program::Program,
-    sim::Scenario,
     wire::{annotate, api::ApiKey, frame, message::Message, schema::Schema},
 };
+use lab_runtime::{command::Command, machine::Input};
+use lab_server::node;
+use lab_sim::{program::Program, sim::Scenario};
+use lab_storage::disk::MemDisk;
 
 use super::{
     BLOCK, assert_memory_bounded, lone::IsolatedMachine, messages::for_each_message, mutate::mutate, random, requests,

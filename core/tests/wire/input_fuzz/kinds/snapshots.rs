@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use fastrand::Rng;
-use lab_core::{
+use lab_protocol::wire::metadata_records;
+use lab_server::{
     metadata::{image::MetadataImage, record::MetadataRecord},
     raft::snapshot,
-    wire::metadata_records,
 };
 
 use super::{BLOCK, assert_memory_bounded, mutate::mutate, random, requests};

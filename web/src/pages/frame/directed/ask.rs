@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    markdown, step,
-    step::{Captions, Knob, StepSpec},
+    format::markdown,
+    step::{self, Captions, Knob, StepSpec},
 };
 use yew::prelude::*;
 

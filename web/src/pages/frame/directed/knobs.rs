@@ -1,8 +1,8 @@
 //! The controls of a free step, and the table of its tries.
 
 use lab_lessons::{
-    Lesson, Step, step,
-    step::{Captions, Domain, Knob, StepSpec},
+    format::model::{Lesson, Step},
+    step::{self, Captions, Domain, Knob, StepSpec},
 };
 use lab_sim::goal::Value;
 use web_sys::HtmlInputElement;

@@ -10,9 +10,9 @@ use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    Lesson, Part, Variables, step,
+    format::{fill::Variables, model::Lesson, scene::Part},
     step::{
-        Captions,
+        self, Captions,
         picture::{Body, Picture},
     },
 };
@@ -40,7 +40,7 @@ const UNPREPARED: &str = "This is your live cluster as it is now. It cannot be p
 /// those of any other lesson.
 pub(super) fn own<'a>(lesson: &Lesson, course: &'a OpenLessonView) -> Option<&'a DirectedView> {
     let step = lesson.steps.get(course.step).filter(|_| course.step + 1 < course.steps)?;
-    let is_question = matches!(step.kind, lab_lessons::StepKind::Predict(_));
+    let is_question = matches!(step.kind, lab_lessons::format::model::StepKind::Predict(_));
     course.directed.as_deref().filter(|_| !is_question)
 }
 

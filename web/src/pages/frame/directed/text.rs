@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{Part, step, step::Captions};
+use lab_lessons::{
+    format::scene::Part,
+    step::{self, Captions},
+};
 use web_sys::Element;
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
 //! The panel beside a scene: a diagram of something that no scene draws, or a node's configuration files.
 
 use lab_common::id::{NodeId, NodeKind};
-use lab_lessons::{Lesson, Part};
+use lab_lessons::format::{model::Lesson, scene::Part};
 use lab_runtime::{
     trace::Names,
     view::{ClusterView, NodeView},

@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
 use lab_lessons::{
-    Lesson, Variables,
-    what_if::{Measured, WhatIf},
+    format::{fill::Variables, model::Lesson},
+    run::what_if::{Measured, WhatIf},
 };
 use yew::prelude::*;
 

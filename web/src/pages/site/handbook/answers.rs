@@ -1,6 +1,9 @@
 //! The list of interview questions, and the sheet of one model answer.
 
-use lab_lessons::{answers::Answer, course, coverage::InterviewQuestion};
+use lab_lessons::{
+    course,
+    interview::{answers::Answer, coverage::InterviewQuestion},
+};
 use yew::prelude::*;
 
 use super::{

@@ -1,6 +1,6 @@
 //! The list of worked system designs, and the sheet of one.
 
-use lab_lessons::{handbook::Comparison, worked_designs::WorkedDesign};
+use lab_lessons::handbook::{Comparison, worked_designs::WorkedDesign};
 use yew::prelude::*;
 
 use super::{

@@ -1,6 +1,6 @@
 //! The list of common error messages, and the sheet of one: its causes, remedies and a command that reproduces it.
 
-use lab_lessons::error_pages::{Advice, Cause, ErrorPage, Origin, Reproduction, parts};
+use lab_lessons::handbook::error_pages::{Advice, Cause, ErrorPage, Origin, Reproduction, parts};
 use yew::prelude::*;
 
 use super::{

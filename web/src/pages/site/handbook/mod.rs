@@ -12,7 +12,11 @@ mod scroll;
 mod sheet;
 mod tasks;
 
-use lab_lessons::{course, coverage, error_pages::ErrorPage, handbook::slug};
+use lab_lessons::{
+    course,
+    handbook::{error_pages::ErrorPage, slug},
+    interview::coverage,
+};
 pub(crate) use messages::MESSAGES_INTRODUCTION;
 pub(super) use pages::use_contents;
 pub(crate) use pages::{Contents, fetch_contents, loaded_contents};

@@ -1,11 +1,9 @@
 //! A module's printable page: summary, diagram, terms, settings, comparisons, model answers and lessons.
 
 use lab_lessons::{
-    Entry,
-    answers::Answer,
-    course, course_entries,
-    glossary::Word,
+    course::{self, catalog::course_entries, glossary::Word, library::Entry},
     handbook::{Comparison, Setting},
+    interview::answers::Answer,
 };
 use web_sys::HtmlElement;
 use yew::prelude::*;

@@ -3,14 +3,14 @@
 use std::{collections::BTreeMap, sync::OnceLock};
 
 use lab_lessons::{
-    Words,
-    error_pages::{self, ErrorPage},
+    format::words::Words,
     handbook::{
         self, Page,
+        error_pages::{self, ErrorPage},
+        pasted::near,
         tasks::{self, Task},
+        worked_designs::{self, WorkedDesign},
     },
-    pasted::near,
-    worked_designs::{self, WorkedDesign},
 };
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;

@@ -1,10 +1,12 @@
 //! The parts that all handbook sheets share: the heading, notices, links to lessons, sources and inline formatting.
 
 use lab_lessons::{
-    Inline,
-    answers::Link,
-    citation::{Citation, Citations},
-    entry, inline,
+    course::library::entry,
+    format::{
+        citation::{Citation, Citations},
+        words::{Inline, inline},
+    },
+    interview::answers::Link,
 };
 use yew::prelude::*;
 

@@ -7,7 +7,7 @@ mod terms;
 use std::sync::LazyLock;
 
 use lab_common::order::Order;
-use lab_lessons::{Entry, course_entries};
+use lab_lessons::course::{catalog::course_entries, library::Entry};
 pub(super) use settings::short_default;
 pub(crate) use terms::aliases;
 
@@ -201,7 +201,9 @@ mod tests {
 
     #[test]
     fn error_pages_name_known_codes() {
-        for page in lab_lessons::error_pages::parse(&lab_lessons::error_pages::compiled_files()).unwrap() {
+        for page in
+            lab_lessons::handbook::error_pages::parse(&lab_lessons::handbook::error_pages::compiled_files()).unwrap()
+        {
             for code in &page.codes {
                 assert_eq!(article(Chapter::Errors, code).name, code, "{}", page.name);
             }

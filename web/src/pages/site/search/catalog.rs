@@ -2,14 +2,13 @@
 
 use lab_diagnosis::moves::{PRESETS, Preset};
 use lab_lessons::{
-    Entry,
-    answers::Answer,
-    coverage,
-    design::{Listing, listings},
-    error_pages::ErrorPage,
-    handbook::{Comparison, Page, tasks::Task},
-    merged,
-    worked_designs::WorkedDesign,
+    course::{library::Entry, merged},
+    handbook::{Comparison, Page, error_pages::ErrorPage, tasks::Task, worked_designs::WorkedDesign},
+    interview::{
+        answers::Answer,
+        coverage,
+        design::{Listing, listings},
+    },
 };
 
 use crate::{
@@ -173,8 +172,10 @@ pub(super) fn items(lessons: &[Entry], contents: &Contents, answers: &[Answer]) 
 fn lesson(lesson: &Entry) -> Item {
     let detail = format!("{} · {} min", lesson.module, lesson.minutes);
     // Steps also set the names of buttons in bold; only glossary terms are topics.
-    let introduced =
-        lesson.introduces.iter().filter(|word| lab_lessons::glossary::word(word).is_some_and(|w| !w.is_message));
+    let introduced = lesson
+        .introduces
+        .iter()
+        .filter(|word| lab_lessons::course::glossary::word(word).is_some_and(|w| !w.is_message));
     let errors = Chapter::Errors.articles().iter().filter(|error| error.lessons.iter().any(|l| l.name == lesson.name));
     let mut item = Item::new(Kind::Lesson, lesson.title, detail, lesson_address(lesson));
     if lesson.boss {

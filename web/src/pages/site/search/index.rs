@@ -3,7 +3,7 @@
 //! of them. Without such a page, search adds the pages that quote the query, and near misses.
 
 use lab_common::order::Order;
-use lab_lessons::{Entry, answers::Answer, pasted::near};
+use lab_lessons::{course::library::Entry, handbook::pasted::near, interview::answers::Answer};
 
 use super::{
     catalog::{self, Item, Kind, Phrase, Source},
@@ -247,7 +247,11 @@ mod tests {
     use std::sync::LazyLock;
 
     use lab_diagnosis::moves::PRESETS;
-    use lab_lessons::{answers, course_entries, error_pages, handbook, worked_designs};
+    use lab_lessons::{
+        course::catalog::course_entries,
+        handbook::{self, error_pages, worked_designs},
+        interview::answers,
+    };
     use wasm_bindgen_test::{console_log, wasm_bindgen_test as test};
 
     use super::*;

@@ -1,7 +1,7 @@
 //! Search for pasted text, such as a log line or a stack trace, of which only a few words matter.
 
 use lab_common::sorted::SortedSet;
-use lab_lessons::pasted::Recognizer;
+use lab_lessons::handbook::pasted::Recognizer;
 
 use super::catalog::{Item, Kind};
 

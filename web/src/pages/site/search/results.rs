@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use lab_lessons::{answers, course_entries};
+use lab_lessons::{course::catalog::course_entries, interview::answers};
 use yew::prelude::*;
 
 use super::{

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Lesson,
+    format::model::Lesson,
     step::{
         picture::Picture,
         scheduler::{PREMISE_MS, StepScheduler},

@@ -1,10 +1,9 @@
 //! A step's prediction, as a question whose outcome the step itself plays.
 
 use lab_lessons::{
-    Variables,
-    quiz::{AnswerOption, Question},
-    step,
-    step::{Captions, Outcome, StepSpec},
+    format::fill::Variables,
+    questions::quiz::{AnswerOption, Question},
+    step::{self, Captions, Outcome, StepSpec},
 };
 
 use super::{OpenLesson, StepPhase, StepPlayer};

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Lesson, step,
-    step::{Knob, Outcome, StepRun, Surroundings, picture::Picture},
+    format::model::Lesson,
+    step::{self, Knob, Outcome, StepRun, Surroundings, picture::Picture},
 };
 use lab_sim::goal::Value;
 

@@ -5,10 +5,10 @@
 
 use lab_common::order::Order;
 use lab_lessons::{
-    Kind, Lesson, answers, cluster_quiz,
-    interview::{Item, Round, Turn},
-    step,
-    step::StepSpec,
+    format::model::Lesson,
+    interview::{Item, Round, Turn, answers},
+    questions::{cluster_quiz, reply::Kind},
+    step::{self, StepSpec},
 };
 
 use super::Interview;
@@ -67,7 +67,7 @@ impl Lab {
 
     /// Asks the nearest question to that of `answer` that can be posed.
     fn review_as_item(&self, answer: &Answer) -> Result<(), String> {
-        let source = lab_lessons::lesson(&answer.lesson)?;
+        let source = lab_lessons::course::library::lesson(&answer.lesson)?;
         let mut items = Vec::new();
         if let Some(Origin::Item(item)) = &answer.origin {
             items.push((item.clone(), SAME));
@@ -75,7 +75,11 @@ impl Lab {
         if source.name == cluster_quiz::NAME {
             let seed = self.ctx().random_seed();
             items.extend(cluster_quiz::item_of(&source, &answer.quiz, seed).map(|item| (item, RELATED)));
-            items.extend(lab_lessons::lesson(&answer.taught_in).map(|it| questions(&it, answer)).unwrap_or_default());
+            items.extend(
+                lab_lessons::course::library::lesson(&answer.taught_in)
+                    .map(|it| questions(&it, answer))
+                    .unwrap_or_default(),
+            );
         } else {
             items.extend(questions(&source, answer));
         }
@@ -102,7 +106,7 @@ impl Lab {
 /// Opens the step whose prediction `answer` answers, if it still has one.
 fn of_prediction(ctx: &Ctx, answer: &Answer) -> Option<Lab> {
     let name = answer.step()?;
-    let lesson = lab_lessons::lesson(&answer.lesson).ok()?;
+    let lesson = lab_lessons::course::library::lesson(&answer.lesson).ok()?;
     let step = lesson.steps.iter().find(|step| step.name == name)?;
     if !step::of(step).is_some_and(StepSpec::is_prediction) {
         return None;

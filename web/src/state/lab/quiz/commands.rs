@@ -1,6 +1,6 @@
 //! The commands of "Quiz me", and the choice between a question and a hidden fault.
 
-use lab_lessons::cluster_quiz::{self, History, Preferences};
+use lab_lessons::questions::cluster_quiz::{self, History, Preferences};
 
 use super::{HiddenFault, QuizStage, State};
 use crate::state::{

@@ -29,7 +29,14 @@ mod print;
 
 use std::rc::Rc;
 
-use lab_lessons::{Kind, Reply, interview::InterviewOptions, quiz::Question, step};
+use lab_lessons::{
+    interview::InterviewOptions,
+    questions::{
+        quiz::Question,
+        reply::{Kind, Reply},
+    },
+    step,
+};
 use yew::Callback;
 
 use self::driver::ScriptDriver;

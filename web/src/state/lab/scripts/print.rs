@@ -1,8 +1,8 @@
 //! The output of a script's `view` command. It reads only the snapshot and the stored progress, as the page does.
 
 use lab_lessons::{
-    answers, entry,
-    interview::{LEVELS, Turn},
+    course::library::entry,
+    interview::{LEVELS, Turn, answers},
 };
 use lab_runtime::view::{ClusterView, ProcessState};
 

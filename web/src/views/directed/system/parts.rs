@@ -1,6 +1,6 @@
 //! The actors and data stores of a system, with their records and tables.
 
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_picture::{
     activity::Channel,
     place::Spot,

@@ -1,6 +1,6 @@
 //! The actors, logs and other parts of a system in tiers, with their records.
 
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_picture::{
     activity::Content,
     rows::{Participant, Tile},

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use lab_lessons::Part;
+use lab_lessons::format::scene::Part;
 use lab_protocol::wire::{
     annotate::{Note, annotate_batches},
     batch::{BatchHeader, HEADER_LEN},

@@ -1,7 +1,7 @@
 //! The capacity calculator: a form for a plan, its estimate, and the result of simulating it.
 
 use gloo::timers::callback::Interval;
-use lab_lessons::sizing::{Case, FIELDS, Field, Measured, Plan, Report, Trial};
+use lab_lessons::run::sizing::{Case, FIELDS, Field, Measured, Plan, Report, Trial};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 

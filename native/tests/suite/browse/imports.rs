@@ -1,8 +1,8 @@
-//! The rules that the manuals of earlier releases state, beyond their examples.
+//! How a schema file finds the files that it imports.
 
 use serde_json::json;
 
-use super::{Browser, lab, records::fill};
+use super::{Browser, records::fill};
 
 const CENTS: &str = "{\"total\":{\"cents\":1250}}\n";
 
@@ -17,20 +17,20 @@ const PROTOBUF: &str = r#"
 "#;
 
 #[test]
-fn an_import_has_the_definition_that_each_release_gave_it_or_fails() {
+fn an_import_is_found_in_each_documented_place_unless_two_files_differ() {
     let browser = Browser::dev(&["--topic", "t:1"]);
     fill(&browser, "t", [json!({ "value_hex": "0a0308e209" })]);
 
     for layout in [
-        // 0.5.0: the path from the directory of the file, or else of the importing file, or else its last segment.
+        // The path from the directory of the file, or else of the importing file, or else its last segment.
         "order a/o.proto b/m.proto; cents a/b/m.proto; euros a/m.proto; total a/o.proto",
         "order a/o.proto b/i.proto; proto a/b/i.proto 'import public \"m.proto\";'; cents a/b/m.proto; total a/o.proto",
         "order a/o.proto shop/common/m.proto; cents a/m.proto; total a/o.proto",
-        // 0.6.0: the path from the working directory, from one above the file, or from each --proto-path.
+        // The path from the working directory, from one above the file, or from each --proto-path.
         "order a/o.proto m.proto; cents m.proto; total a/o.proto",
         "order a/b/o.proto c/m.proto; cents a/c/m.proto; total a/b/o.proto",
         "order a/o.proto m.proto; cents m.proto; euros a/m.proto; total a/o.proto -I .",
-        // Both: the two files differ only in a comment, or the import is built in.
+        // The two files differ only in a comment, or the import is built in.
         "order a/o.proto m.proto; cents m.proto; cents a/m.proto; echo '// copy' >>m.proto; total a/o.proto",
         "order o.proto m.proto; proto m.proto 'import \"google/protobuf/any.proto\";
             message Money { int64 cents = 1; google.protobuf.Any note = 2; }'; euros any.proto; total o.proto",
@@ -61,22 +61,4 @@ fn a_ref_is_found_by_its_last_segment_unless_two_files_differ() {
 
     browser.shell(r#"mkdir v1; echo '{"type":"boolean"}' >v1/money.json"#);
     browser.assert_fails(&produce("https://shop.example/v1/money.json", "1"), &["./v1/money.json and ./money.json"]);
-}
-
-#[test]
-fn a_text_filter_of_a_group_passes_binary_keys() {
-    for options in [&["--topic", "t:1"][..], &["--topic", "t:1", "--schema-registry"]] {
-        let browser = Browser::dev(options);
-        // Two large Longs and a binary UUID, which all begin like a schema ID.
-        let keys = ["000001a000000001", "0000000001000000", "00112233445566778899aabbccddeeff"];
-        fill(&browser, "t", keys.map(|key| json!({ "key_hex": key, "value": "tea" })));
-        fill(&browser, "t", [json!({ "key_hex": keys[0], "value": "honey" })]);
-
-        let output = browser.try_shell("kafka-lab consume t --group text --exit --filter honey -b $B");
-        assert_eq!(lab::stdout(&output), "honey\n", "{output:?}");
-        assert!(output.status.success() && lab::stderr(&output).contains("--key-format"), "{output:?}");
-
-        let by_key = "kafka-lab consume t --group key --exit --filter 'key == 16777216' -b $B";
-        browser.assert_fails(by_key, &["the filter cannot test it"]);
-    }
 }
