@@ -27,7 +27,7 @@ type Names = BTreeMap<String, BTreeSet<String>>;
 ///
 /// With `--add`, it instead adds the current names to [`LIST`]. `--record` also writes this version's fixtures, and marks
 /// it as released.
-pub fn compat(args: &[String]) -> Result<()> {
+pub(crate) fn compat(args: &[String]) -> Result<()> {
     let build = || crate::lab::build_for_clients(crate::lab::Build::Checked);
     match args {
         [] => check(&build()?),
@@ -45,7 +45,7 @@ fn add_names(binary: &Path) -> Result<()> {
     Ok(std::fs::write(crate::root().join(LIST), print(&all))?)
 }
 
-pub fn check(binary: &Path) -> Result<()> {
+pub(crate) fn check(binary: &Path) -> Result<()> {
     fixtures::check(&crate::root(), VERSION)?;
     let listed = listed()?;
     let current = commands::names(binary)?;

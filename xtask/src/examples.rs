@@ -5,7 +5,7 @@
 //! that inject faults. `cargo xtask challenges --chaos` runs the Spring and Streams applications under faults, with and
 //! without each planted fault.
 
-pub mod applications;
+pub(crate) mod applications;
 
 use std::path::Path;
 
@@ -22,7 +22,7 @@ type Check = fn(&Shell, &Path) -> Result<()>;
 
 /// The checks of the examples and other non-Rust code, as (name, programs that must be installed, function that runs
 /// the check).
-pub const CHECKS: [(&str, &[&str], Check); 6] = [
+pub(crate) const CHECKS: [(&str, &[&str], Check); 6] = [
     ("the Python example", &["python3"], python),
     ("the Java example", &["java", "javac", "mvn"], java),
     ("the Node example", &["node", "npm"], node),

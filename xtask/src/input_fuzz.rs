@@ -10,7 +10,7 @@ const KINDS: [&str; 6] = ["requests", "responses", "batches", "snapshots", "file
 
 /// Runs the input fuzzer, `cargo xtask input-fuzz`. `args` names the kinds of input to fuzz, such as `requests` or
 /// `batches` (all by default), and may include `--inputs N` and `--seed N`.
-pub fn input_fuzz(args: &[String]) -> Result<()> {
+pub(crate) fn input_fuzz(args: &[String]) -> Result<()> {
     let (mut kinds, mut inputs, mut seed) = (Vec::new(), 1_000_000_u64, 0_u64);
     let mut args = args.iter();
     while let Some(arg) = args.next() {

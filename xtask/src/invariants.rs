@@ -85,7 +85,7 @@ fn is_test_only(file: &str) -> bool {
     file.starts_with("core/testkit/") || ["/tests/", "/tests.rs", "_tests.rs"].iter().any(|part| file.contains(part))
 }
 
-pub fn check() -> Result<()> {
+pub(crate) fn check() -> Result<()> {
     let mut files = tidy::files(&root())?;
     files.retain(|file| file.iter().any(|part| part == "src") && file.extension().is_some_and(|ending| ending == "rs"));
     let mut broken = Vec::new();

@@ -298,7 +298,7 @@ impl fmt::Display for Detector {
 
 /// Runs mutation testing: injects each bug in `names` in turn, and fails if one goes undetected. If `names` is empty,
 /// it tests all bugs and rewrites `docs/results/mutations.md`.
-pub fn mutations(names: &[String]) -> Result<()> {
+pub(crate) fn mutations(names: &[String]) -> Result<()> {
     let program = build()?;
     let all = bugs(&program)?;
     let chosen = select(&all, names)?;
@@ -313,7 +313,7 @@ pub fn mutations(names: &[String]) -> Result<()> {
 /// Runs the `mutations` stage of `cargo xtask test`: the bugs in [`STAGE`], or all if `is_full`, and one in each area
 /// against plain `cargo test`. Returns the number of bugs that the first part left out. With an `origin`, records that
 /// part.
-pub fn stage(is_full: bool, origin: Option<&Origin>) -> Result<usize> {
+pub(crate) fn stage(is_full: bool, origin: Option<&Origin>) -> Result<usize> {
     let program = build()?;
     let all = bugs(&program)?;
     let names = if is_full { Vec::new() } else { STAGE.map(String::from).to_vec() };

@@ -15,7 +15,7 @@ use crate::{cluster, peer};
 /// replay them. The broker is killed and restarted once.
 ///
 /// Returns the path of a file with all recordings, each prefixed by its length as a little-endian `u64`.
-pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
+pub(crate) fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     let dir = crate::target().join("recorded");
     sh.remove_path(&dir)?;
     let port = cluster::free_range()?;

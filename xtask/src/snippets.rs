@@ -80,7 +80,7 @@ impl Snippet {
     }
 }
 
-pub fn snippets(args: &[String]) -> Result<()> {
+pub(crate) fn snippets(args: &[String]) -> Result<()> {
     let only_remedies = args.iter().any(|arg| arg == "--remedies");
     let binary = args.iter().find(|arg| *arg != "--remedies");
     let binary = binary.map_or_else(|| lab::build_for_clients(Build::Checked), |it| Ok(it.into()))?;
@@ -89,7 +89,7 @@ pub fn snippets(args: &[String]) -> Result<()> {
 
 /// Compiles the lessons' Java snippets, and runs them against `binary`. Returns `false` if the check was skipped
 /// because the JDK or Maven is missing.
-pub fn check(binary: &Path) -> Result<bool> {
+pub(crate) fn check(binary: &Path) -> Result<bool> {
     check_selected(binary, false)
 }
 

@@ -45,7 +45,7 @@ const FAILED_SEEDS: &str = "xtask/failed-seeds.txt";
 /// The number of seeds in a campaign, unless `--seeds` or `--fresh` is given.
 const CAMPAIGN_SEEDS: u64 = 100_000;
 
-pub fn swarm(args: &[String]) -> Result<()> {
+pub(crate) fn swarm(args: &[String]) -> Result<()> {
     let mut scenario = None;
     let mut start = None;
     let mut seeds = None;

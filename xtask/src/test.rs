@@ -220,7 +220,7 @@ struct Run<'a> {
 }
 
 /// Runs `cargo xtask test` with the arguments `args`.
-pub fn test(args: &[String]) -> Result<()> {
+pub(crate) fn test(args: &[String]) -> Result<()> {
     let options = Options::parse(args)?;
     raise_file_limit();
     if options.takes_ports {
@@ -378,7 +378,7 @@ fn complete<T>(result: Result<T>) -> Result<Vec<Skip>> {
 /// Runs `cargo xtask pictures`, which compares screenshots of the web page with the reference pictures. `--rewrite`
 /// replaces those, and `--manual` replaces the manual's pictures. It is not part of `cargo xtask test`, because the
 /// screenshots depend on the machine's fonts.
-pub fn pictures(args: &[String]) -> Result<()> {
+pub(crate) fn pictures(args: &[String]) -> Result<()> {
     match Vec::from_iter(args.iter().map(String::as_str))[..] {
         [] => take_pictures("screens_match", ("PICTURES", "compare")),
         ["--rewrite"] => take_pictures("screens_match", ("PICTURES", "rewrite")),
@@ -391,7 +391,7 @@ pub fn pictures(args: &[String]) -> Result<()> {
 }
 
 /// Runs `cargo xtask animation`, which records a failover on the map as the animated picture for the README.
-pub fn animation() -> Result<()> {
+pub(crate) fn animation() -> Result<()> {
     take_pictures("animation::", ("ANIMATION", &crate::root().join("docs/pictures/map.png").to_string_lossy()))
 }
 

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
 
-pub fn tidy() -> Result<()> {
+pub(crate) fn tidy() -> Result<()> {
     let mut complaints = Vec::new();
     let files = files(&crate::root())?;
     ensure!(!files.is_empty(), "found no source files");
@@ -25,7 +25,7 @@ pub fn tidy() -> Result<()> {
 
 /// Returns the files that git tracks, and the untracked files that it does not ignore. Without git, returns every file
 /// outside the directories of generated files.
-pub fn files(root: &Path) -> Result<Vec<PathBuf>> {
+pub(crate) fn files(root: &Path) -> Result<Vec<PathBuf>> {
     if !root.join(".git").exists() || crate::tools::which("git").is_none() {
         return files_below(root, Path::new(""));
     }
@@ -58,7 +58,7 @@ fn files_below(root: &Path, directory: &Path) -> Result<Vec<PathBuf>> {
 }
 
 /// Returns a file's text without its trailing test module.
-pub fn without_tests(text: &str) -> &str {
+pub(crate) fn without_tests(text: &str) -> &str {
     text.split("\n#[cfg(test)]\nmod tests {").next().unwrap_or_default()
 }
 

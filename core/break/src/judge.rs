@@ -58,7 +58,7 @@ pub struct Measures {
 }
 
 impl Measures {
-    pub fn harm(&self, kind: HarmKind) -> Option<&Harm> {
+    pub(crate) fn harm(&self, kind: HarmKind) -> Option<&Harm> {
         self.harms.iter().find(|harm| harm.kind == kind)
     }
 

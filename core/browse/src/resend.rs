@@ -7,7 +7,7 @@ use std::{fmt, ops::RangeInclusive};
 use lab_common::text::{counted, number};
 use serde::{Deserialize, Serialize};
 
-pub use self::preview::{Choice, Difference, MAX_OBSTACLES, Obstacle, Preview, PreviewResend, Readers, Route, Routes};
+pub use self::preview::{Choice, Difference, Obstacle, Preview, PreviewResend, Readers, Route, Routes};
 use crate::{
     Command, Connection,
     api::call,

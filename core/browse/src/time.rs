@@ -20,7 +20,7 @@ pub struct Clock {
 
 impl Clock {
     /// Returns the clock of a user whose local zone is UTC.
-    pub fn utc(now_ms: i64) -> Self {
+    pub(crate) fn utc(now_ms: i64) -> Self {
         Self { now_ms, local_offset_ms: |_| 0, is_local: false }
     }
 

@@ -7,7 +7,7 @@ use crate::{Command, Connection, Done, api::call, records::SchemaRef};
 /// The maximum number of topics in one response.
 pub const MAX_TOPICS: usize = 200;
 /// The internal topics whose records are decoded.
-pub const INTERNAL_FORMATS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+pub(crate) const INTERNAL_FORMATS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]

@@ -25,7 +25,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 pub use error::Error;
-pub use lab_schema::Violation;
+pub(crate) use lab_schema::Violation;
 pub use limits::{MAX_REFERENCES, MAX_SCHEMA_BYTES};
 use serde::{Deserialize, Serialize};
 pub use source::{defined_avro_types, format_of_json, needed_avro_types, needed_json_refs};

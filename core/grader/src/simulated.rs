@@ -162,7 +162,7 @@ impl Simulation {
         }
     }
 
-    pub fn now_ms(&self) -> u64 {
+    pub(crate) fn now_ms(&self) -> u64 {
         self.world.now().as_ms()
     }
 

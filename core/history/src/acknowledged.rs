@@ -27,13 +27,13 @@ struct Run {
 }
 
 impl Acknowledged {
-    pub fn new(partition: PartitionId) -> Self {
+    pub(crate) fn new(partition: PartitionId) -> Self {
         Self { partition, runs: SharedMap::default(), lost: Vec::new(), log_start: 0, is_current: false }
     }
 
     /// Adds the acknowledgement in operation `number`. If `may_merge`, it extends the preceding records where possible,
     /// so that a steady producer needs one entry per leader epoch.
-    pub fn add(&mut self, number: u64, mut new: Records, may_merge: bool) -> Option<Anomaly> {
+    pub(crate) fn add(&mut self, number: u64, mut new: Records, may_merge: bool) -> Option<Anomaly> {
         self.is_current = false;
         new.at.offset = new.at.offset.max(-1);
         let is_placed = new.at.offset >= 0;
@@ -58,7 +58,7 @@ impl Acknowledged {
 
     /// Returns the acknowledged records that `log` lacks. They replace the earlier result, because a second unclean
     /// election can restore records.
-    pub fn observe(&mut self, log: &Log<'_>) -> Vec<Anomaly> {
+    pub(crate) fn observe(&mut self, log: &Log<'_>) -> Vec<Anomaly> {
         let start = log.start.max(0);
         let mut missing = Vec::new();
         for (_, records) in self.all().filter(|(_, records)| records.at.offset >= 0) {
@@ -76,11 +76,11 @@ impl Acknowledged {
         missing.into_iter().map(|records| Anomaly::in_log(Kind::Lost, records)).collect()
     }
 
-    pub fn invalidate(&mut self) {
+    pub(crate) fn invalidate(&mut self) {
         self.is_current = false;
     }
 
-    pub fn discard(&mut self, from: i64) {
+    pub(crate) fn discard(&mut self, from: i64) {
         self.runs.retain(|(offset, _), _| offset.max(0) < from);
         let crossing: Vec<_> = self.all().filter(|(_, it)| it.at.offset >= 0 && it.end() > from).collect();
         for (number, records) in crossing {
@@ -90,7 +90,7 @@ impl Acknowledged {
     }
 
     /// Adds the records that are lost, and those that no observation has decided, to `found`.
-    pub fn report(&self, found: &mut Vec<Anomaly>) {
+    pub(crate) fn report(&self, found: &mut Vec<Anomaly>) {
         found.extend(self.lost.iter().map(|lost| Anomaly::in_log(Kind::Lost, *lost)));
         let mut unknown = |records| found.push(Anomaly::in_log(Kind::Unknown, records));
         for (_, records) in self.all() {
@@ -111,7 +111,7 @@ impl Acknowledged {
     }
 
     /// Iterates over the acknowledgements in offset order, each with the number of its operation.
-    pub fn all(&self) -> impl Iterator<Item = (u64, Records)> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = (u64, Records)> {
         self.runs.since((i64::MIN, 0)).map(|entry| self.expand(entry))
     }
 

@@ -28,12 +28,12 @@ pub(crate) fn is_committed(transaction: Option<u32>, transactions: &Transactions
 }
 
 impl Arrivals {
-    pub fn new(sink: Sink) -> Self {
+    pub(crate) fn new(sink: Sink) -> Self {
         Self { sink, copies: SharedMap::default(), expects_sends: None }
     }
 
     /// Adds a copy, and compares it with the record's previous copy or, if it is the first, with its neighbours.
-    pub fn add(&mut self, key: (RecordId, u64), arrival: Arrival, transactions: &Transactions) -> Vec<Anomaly> {
+    pub(crate) fn add(&mut self, key: (RecordId, u64), arrival: Arrival, transactions: &Transactions) -> Vec<Anomaly> {
         let (record, new) = (key.0, (key, arrival));
         let is_placed = self.sink == Sink::Log && arrival.at.offset >= 0;
         if is_placed && self.of(record).any(|(_, known)| known.at == arrival.at) {
@@ -59,7 +59,7 @@ impl Arrivals {
     }
 
     /// Adds every duplicate and reordering to `found`.
-    pub fn report(&self, transactions: &Transactions, found: &mut Vec<Anomaly>) {
+    pub(crate) fn report(&self, transactions: &Transactions, found: &mut Vec<Anomaly>) {
         // The first and the latest copy of the record that the scan is at.
         let mut current: Option<(&Entry, &Entry)> = None;
         for entry in self.all().filter(|entry| is_committed(entry.1.transaction, transactions) == Some(true)) {
@@ -76,16 +76,16 @@ impl Arrivals {
         }
     }
 
-    pub fn all(&self) -> impl Iterator<Item = &Entry> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Entry> {
         self.copies.since((RecordId::default(), 0))
     }
 
     /// Iterates over the copies of `record`, oldest first.
-    pub fn of(&self, record: RecordId) -> impl Iterator<Item = &Entry> {
+    pub(crate) fn of(&self, record: RecordId) -> impl Iterator<Item = &Entry> {
         self.copies.since((record, 0)).take_while(move |entry| entry.0.0 == record)
     }
 
-    pub fn discard(&mut self, partition: PartitionId, from: i64) {
+    pub(crate) fn discard(&mut self, partition: PartitionId, from: i64) {
         self.copies.retain(|_, copy| copy.at.partition != partition || copy.at.offset < from);
     }
 

@@ -97,13 +97,6 @@ pub fn may(acls: Option<&[Acl]>, principal: &str, api: ApiKey, resource: Resourc
     is_allowed(acls, principal, operation, resource)
 }
 
-/// Returns the operations that `principal` may perform on `resource`, as a bit field in which bit N stands for the
-/// `Operation` with code N (KIP-430). If `acls` is `None`, all supported operations are allowed.
-pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Resource<'_>) -> i32 {
-    let allowed = resource.operations().iter().filter(|&&op| is_allowed(acls, principal, op, resource));
-    allowed.fold(0, |bits, &operation| bits | 1 << operation as i8)
-}
-
 /// Whether one of `acls` grants `principal` access to `resource` (`Authorizer.authorize`). Only the resource's type is
 /// compared, because each ACL allows every operation on all resources of one type. If `acls` is `None`, there is no
 /// authorizer and everything is allowed.

@@ -254,7 +254,7 @@ fn check_config(config: &NodeConfig) -> Result<(), StartError> {
 }
 
 /// Returns the `FeatureLevelRecord`s with which a new cluster starts, at Kafka 4.4's levels.
-pub fn bootstrap_records() -> Vec<MetadataRecord> {
+pub(crate) fn bootstrap_records() -> Vec<MetadataRecord> {
     default_features(METADATA_VERSION_LEVEL)
 }
 
@@ -288,7 +288,7 @@ fn bootstrap_checkpoint(records: &[MetadataRecord]) -> Bytes {
 /// Returns the metadata records that initialize a new cluster. They are in `bootstrap.checkpoint`, or, if Kafka 4.4
 /// formatted the directory, in the checkpoint at offset 0. With neither, returns the defaults from
 /// [`bootstrap_records`], as Kafka does (`BootstrapMetadata.fromDirectory`).
-pub fn read_bootstrap(disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError> {
+pub(crate) fn read_bootstrap(disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError> {
     for file in [BOOTSTRAP_CHECKPOINT, &initial_voters_path()] {
         match disk.read(file) {
             Ok(bytes) => {

@@ -43,13 +43,13 @@ impl<K, T> Default for Waiters<K, T> {
 
 impl<K: Clone + Ord, T> Waiters<K, T> {
     /// Adds a request after all others.
-    pub fn push(&mut self, waiter: Waiter<K, T>) {
+    pub(crate) fn push(&mut self, waiter: Waiter<K, T>) {
         self.last_id += 1;
         self.put_back(self.last_id, waiter);
     }
 
     /// Returns a request to the position `id` that it was taken from.
-    pub fn put_back(&mut self, id: u64, waiter: Waiter<K, T>) {
+    pub(crate) fn put_back(&mut self, id: u64, waiter: Waiter<K, T>) {
         for key in &waiter.keys {
             self.by_key.insert((key.clone(), id));
         }
@@ -59,21 +59,21 @@ impl<K: Clone + Ord, T> Waiters<K, T> {
     }
 
     /// Wakes the requests that watch `key`.
-    pub fn wake(&mut self, key: &K) {
+    pub(crate) fn wake(&mut self, key: &K) {
         self.wake_entries((key.clone(), 0)..(key.clone(), u64::MAX));
     }
 
     /// Wakes the requests that watch one of `keys`.
-    pub fn wake_range(&mut self, keys: Range<K>) {
+    pub(crate) fn wake_range(&mut self, keys: Range<K>) {
         self.wake_entries((keys.start, 0)..(keys.end, 0));
     }
 
-    pub fn wake_all(&mut self) {
+    pub(crate) fn wake_all(&mut self) {
         self.woken.extend(self.waiters.keys());
     }
 
     /// Removes the requests that were woken or have timed out, and returns them with their IDs, oldest first.
-    pub fn take_due(&mut self, now: Time) -> Vec<(u64, Waiter<K, T>)> {
+    pub(crate) fn take_due(&mut self, now: Time) -> Vec<(u64, Waiter<K, T>)> {
         if self.woken.is_empty() && self.deadline().is_none_or(|at| now < at) {
             return Vec::new();
         }
@@ -87,17 +87,17 @@ impl<K: Clone + Ord, T> Waiters<K, T> {
     }
 
     /// Drops the requests of a closed connection.
-    pub fn cancel(&mut self, conn: ConnId) {
+    pub(crate) fn cancel(&mut self, conn: ConnId) {
         while let Some(&(_, id)) = self.by_conn.range((conn, 0)..=(conn, u64::MAX)).next() {
             self.take(id);
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.waiters.is_empty()
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         self.by_deadline.first().map(|(at, _)| *at)
     }
 

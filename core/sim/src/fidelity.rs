@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::machine::Listener;
 
-pub use self::list::SIMPLIFICATIONS;
+pub(crate) use self::list::SIMPLIFICATIONS;
 
 /// One documented way in which Kafka Lab behaves differently from Apache Kafka.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,20 +104,10 @@ pub fn in_area(area: Area) -> impl Iterator<Item = &'static Simplification> {
     SIMPLIFICATIONS.iter().filter(move |s| s.area == area)
 }
 
-/// Returns the descriptions of [`in_area`].
-pub fn of_area(area: Area) -> impl Iterator<Item = &'static str> {
-    in_area(area).map(|s| s.text)
-}
-
 /// Returns the known differences between the lab's and Kafka's responses. Reads the same table as `cargo xtask compare`.
 pub fn response_differences() -> &'static [ResponseDifference] {
     static MERGED: OnceLock<Vec<ResponseDifference>> = OnceLock::new();
     MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES))
-}
-
-/// Returns the API names and the descriptions of [`response_differences`].
-pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)> {
-    response_differences().iter().map(|difference| (difference.apis.as_str(), difference.text))
 }
 
 /// Parses `known_differences.txt`. Merges adjacent rows with the same description, and drops qualifiers such as the

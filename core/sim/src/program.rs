@@ -1,7 +1,7 @@
 //! The runnable programs: `Program` holds the configuration to start one, and `Process` is a running instance.
 
 #[cfg(test)]
-pub mod test_machine;
+pub(crate) mod test_machine;
 
 use lab_client::{
     client::{

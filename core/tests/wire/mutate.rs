@@ -3,7 +3,7 @@
 use fastrand::Rng;
 
 /// Corrupts a valid message with bit flips, bogus lengths, truncations and insertions.
-pub fn mutate(rng: &mut Rng, bytes: &mut Vec<u8>) {
+pub(crate) fn mutate(rng: &mut Rng, bytes: &mut Vec<u8>) {
     for _ in 0..rng.u8(1..4) {
         let at = rng.usize(..=bytes.len());
         match rng.u8(..6) {

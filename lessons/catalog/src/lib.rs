@@ -59,9 +59,6 @@ pub struct Lesson {
 pub struct Question {
     pub name: String,
     pub concept: String,
-    /// The IDs of the interview questions that it covers.
-    #[serde(skip)]
-    covers: Vec<String>,
 }
 
 /// An interview question of `asked.md`.
@@ -70,8 +67,6 @@ pub struct InterviewQuestion {
     pub id: String,
     pub level: String,
     pub text: String,
-    /// The first question outside an incident that covers it, as `LESSON/NAME`.
-    pub covered_by: Option<String>,
 }
 
 /// A system-design exercise of `designs`.
@@ -95,8 +90,7 @@ impl Catalog {
         }
 
         let answers = read_text(&root.join("asked.md")).unwrap_or_default();
-        let interview_questions =
-            answers.split("\n## ").skip(1).filter_map(|section| InterviewQuestion::parse(section, &lessons)).collect();
+        let interview_questions = answers.split("\n## ").skip(1).filter_map(InterviewQuestion::parse).collect();
 
         let designs = files::list(&root.join("designs")).unwrap_or_default();
         let mut designs = Vec::from_iter(designs.iter().filter_map(|path| Design::read(path)));
@@ -146,24 +140,16 @@ impl Lesson {
 
 impl Question {
     fn parse(quiz: &Value) -> Self {
-        Self {
-            name: text(quiz, "name").into(),
-            concept: text(quiz, "concept").into(),
-            covers: owned(strings(quiz, "covers")),
-        }
+        Self { name: text(quiz, "name").into(), concept: text(quiz, "concept").into() }
     }
 }
 
 impl InterviewQuestion {
-    fn parse(section: &str, lessons: &[Lesson]) -> Option<Self> {
+    fn parse(section: &str) -> Option<Self> {
         let (id, text) = section.lines().next()?.split_once(": ")?;
         let level = section.lines().find_map(|line| line.strip_prefix("- level: "))?;
 
-        let covered_by = lessons.iter().filter(|lesson| !lesson.is_incident).find_map(|lesson| {
-            let question = lesson.questions.iter().find(|question| question.covers.iter().any(|it| it == id))?;
-            Some(format!("{}/{}", lesson.name, question.name))
-        });
-        Some(Self { id: id.into(), level: level.into(), text: text.into(), covered_by })
+        Some(Self { id: id.into(), level: level.into(), text: text.into() })
     }
 }
 

@@ -83,7 +83,7 @@ impl Word {
     }
 
     /// Returns the other ways in which this term may be written: its inflections, synonyms and abbreviations.
-    pub fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
+    pub(crate) fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.also.split(", ").filter(|form| !form.is_empty())
     }
 }

@@ -118,7 +118,7 @@ pub(crate) fn replace(folder: LessonFiles) {
 }
 
 /// Returns the files of all loaded lessons, in no particular order.
-pub fn folders() -> Vec<LessonFiles> {
+pub(crate) fn folders() -> Vec<LessonFiles> {
     let brought = REGISTERED.lock().unwrap_or_else(PoisonError::into_inner);
     let compiled = FOLDERS.iter().chain(BANK).filter(|folder| brought.iter().all(|newer| newer.name != folder.name));
     compiled.chain(brought.iter()).copied().collect()

@@ -29,23 +29,23 @@ pub(crate) struct Source<'a> {
 impl Source<'_> {
     /// Creates a lesson diagnostic for the line that contains byte offset `at` of this file. `problem` says what is
     /// wrong, and `cure` how to fix it.
-    pub fn diagnostic(&self, at: usize, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
+    pub(crate) fn diagnostic(&self, at: usize, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
         self.at_line(self.line(at), problem, cure)
     }
 
     /// Returns the 1-based number of the line that contains the byte offset `at` of this file.
-    pub fn line(&self, at: usize) -> usize {
+    pub(crate) fn line(&self, at: usize) -> usize {
         1 + self.text.bytes().take(at).filter(|b| *b == b'\n').count()
     }
 
-    pub fn at_line(&self, line: usize, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
+    pub(crate) fn at_line(&self, line: usize, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
         let file = format!("{}/{}", self.folder, self.file);
         Diagnostic { file, line, problem: problem.into(), cure: cure.into() }
     }
 
     /// Converts an error in a scenario into a diagnostic that points to the right line of this lesson file. The
     /// scenario is embedded in the file as a TOML string, and `at` is the byte offset of that string's opening quotes.
-    pub fn scenario(&self, at: usize, mistake: &ScenarioError) -> Diagnostic {
+    pub(crate) fn scenario(&self, at: usize, mistake: &ScenarioError) -> Diagnostic {
         // TOML drops a newline that directly follows the opening triple quotes.
         let begins_below = self.text[at..].get(3..).is_some_and(|text| text.starts_with(['\n', '\r']));
         let (problem, cure) = mistake.why.split_once("; ").unwrap_or((&mistake.why, "see docs/reference/scenarios.md"));
@@ -55,7 +55,7 @@ impl Source<'_> {
 
     /// Converts an error in a goal expression into a diagnostic that points to its line in this file. The expression is
     /// a TOML string, and `at` is the byte offset of its opening quote.
-    pub fn goal(&self, at: usize, error: &GoalError) -> Diagnostic {
+    pub(crate) fn goal(&self, at: usize, error: &GoalError) -> Diagnostic {
         self.diagnostic(at + error.at + 1, error.problem.clone(), error.cure.clone())
     }
 }

@@ -24,7 +24,6 @@ use crate::{
     course::library::LessonFiles,
     format::{
         diagnostic::{Diagnostic, SEE_FORMAT, Source},
-        line,
         raw::{RawLesson, RawQuizzes},
         scene::SceneStep,
         words::Words,
@@ -35,7 +34,7 @@ use crate::{
 
 /// The panel names that are valid under `show` in `lesson.toml`. The `show` key is still accepted, but has no effect on
 /// the web page.
-pub const REGIONS: [&str; 8] =
+pub(crate) const REGIONS: [&str; 8] =
     ["controllers", "metadata", "faults", "producers", "consumers", "inspector", "timeline", "console"];
 
 #[derive(Clone, Debug, Default)]
@@ -231,13 +230,6 @@ impl Lesson {
 
     pub fn quiz(&self, name: &str) -> Option<&Template> {
         self.quizzes.iter().find(|quiz| quiz.name == name)
-    }
-
-    /// Returns the benchmark for the learner's solution: the number of actions, such as killing a broker, in the
-    /// lesson's shortest correct script. Waits are not counted.
-    pub fn par(&self) -> usize {
-        let acts = |script: &Script| script.lines.iter().filter(|line| line::is_action(line)).count();
-        self.scripts.iter().filter(|script| script.fails.is_none()).map(acts).min().unwrap_or_default()
     }
 
     pub(crate) fn diagnostic(&self, of: &str, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {

@@ -21,15 +21,7 @@ pub struct InterviewQuestion {
     pub text: &'static str,
 }
 
-impl InterviewQuestion {
-    /// Finds the first quiz question in the course that fully covers this job interview question. Returns its name as
-    /// `LESSON/QUESTION`, or `None` if there is none.
-    ///
-    /// Troubleshooting lessons (incidents) are skipped. No lesson files need to be loaded.
-    pub fn first_covered_by(&self) -> Option<&'static str> {
-        crate::course::catalog::get().interview_questions.iter().find(|it| it.id == self.id)?.covered_by.as_deref()
-    }
-}
+impl InterviewQuestion {}
 
 /// How fully the lessons cover the model answer to a job interview question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

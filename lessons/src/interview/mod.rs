@@ -99,16 +99,6 @@ pub fn modules() -> Vec<&'static str> {
     library::MODULES.iter().map(|(name, ..)| *name).collect()
 }
 
-/// Selects a practice interview's questions like [`select`], but only from the lessons' quizzes. The open-ended
-/// questions of `asked.md` are left out.
-pub fn select_computed(lessons: &[Lesson], options: &InterviewOptions) -> Vec<Round> {
-    let round = |turn| match turn {
-        Turn::Open { .. } => None,
-        Turn::Computed(round) => Some(*round),
-    };
-    select(lessons, &[], options).into_iter().filter_map(round).collect()
-}
-
 /// Whether the web page should show the cluster diagram with the quiz question `template`.
 ///
 /// The diagram is hidden if the question does not depend on the cluster's current state. It is also hidden if the
@@ -249,6 +239,15 @@ mod tests {
             seed,
             ..InterviewOptions::default()
         }
+    }
+
+    /// Selects questions only from the lessons' quizzes.
+    fn select_computed(lessons: &[Lesson], options: &InterviewOptions) -> Vec<Round> {
+        let round = |turn| match turn {
+            Turn::Open { .. } => None,
+            Turn::Computed(round) => Some(*round),
+        };
+        select(lessons, &[], options).into_iter().filter_map(round).collect()
     }
 
     #[test]

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The name under which goals find the learner's rule, as in `learner.right("alert")`.
-pub const ANSWER: &str = "alert";
+pub(crate) const ANSWER: &str = "alert";
 /// The interval at which a rule is evaluated, like Prometheus's `evaluation_interval`.
 const EVALUATION_MS: u64 = 1000;
 

@@ -89,20 +89,8 @@ impl Progress {
 
     /// Returns the name of the first unmet goal, which is the one that hints are given for. Returns `None` if all goals
     /// are met.
-    pub fn failing(&self, lesson: &Lesson) -> Option<String> {
+    pub(crate) fn failing(&self, lesson: &Lesson) -> Option<String> {
         self.goals(lesson).into_iter().find(|goal| !goal.met).map(|goal| goal.name)
-    }
-
-    /// Returns the hints that the learner has requested so far for the first unmet goal, least revealing first.
-    pub fn hints(&self, lesson: &Lesson) -> Vec<String> {
-        let Some(goal) = self.failing(lesson) else { return Vec::new() };
-        let all = lesson.words.items(&format!("goal.{goal}"));
-        let variables = self.variables(lesson);
-        all.iter()
-            .take(self.hints)
-            .map(|hint| variables.fill_known_sentences(hint))
-            .filter(|hint| !hint.is_empty())
-            .collect()
     }
 
     /// Returns the commands that achieve the first unmet goal on the learner's behalf. They are available only after

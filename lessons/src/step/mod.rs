@@ -42,7 +42,7 @@ use crate::format::{
 };
 
 /// The most columns that a step's subject may have. More do not fit on a phone.
-pub const MAX_COLUMNS: i64 = 8;
+pub(crate) const MAX_COLUMNS: i64 = 8;
 
 /// What a step draws, and how the learner takes part.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -207,7 +207,7 @@ impl StepSpec {
 impl Knob {
     /// The place of a knob that the learner sets by acting while the step plays. Its value is that moment, in
     /// milliseconds since the premise.
-    pub const TIME: &str = "time";
+    pub(crate) const TIME: &str = "time";
 
     pub fn is_moment(&self) -> bool {
         self.on.as_deref() == Some(Self::TIME)

@@ -59,7 +59,7 @@ pub(super) enum ShelfOwner {
 }
 
 impl StepParticipants {
-    pub fn of(lesson: &Lesson, plan: &Plan, ending: &Progress) -> Self {
+    pub(super) fn of(lesson: &Lesson, plan: &Plan, ending: &Progress) -> Self {
         let is_drawn_election = |event: &ObservedEvent| {
             let EventKind::PartitionChanged { partition, leader, previous_leader, .. } = &event.kind else {
                 return false;
@@ -113,7 +113,7 @@ impl StepParticipants {
     }
 
     /// Adds what only `world` shows: power losses, and the exchanges from the event with the number `since` on.
-    pub fn trace(&mut self, world: &World, since: u64) {
+    pub(super) fn trace(&mut self, world: &World, since: u64) {
         for (at, action) in world.actions() {
             if let Action::PowerLoss { node } = action {
                 self.power_losses.push((*node, *at));
@@ -152,7 +152,7 @@ impl StepParticipants {
 
     /// Adds the producers that the step tells to send. One that never gets metadata reports no record, and its absence
     /// would give a prediction away.
-    pub fn add_senders(&mut self, world: &World, premise: &ClusterView) {
+    pub(crate) fn add_senders(&mut self, world: &World, premise: &ClusterView) {
         for (_, action) in world.actions().iter().filter(|(at, _)| *at >= premise.at) {
             let Action::Produce { producer, topic, .. } = action else { continue };
             let mut producers = premise.clients.iter().map(|it| it.who()).filter(|it| it.kind == NodeKind::Producer);
@@ -173,17 +173,17 @@ impl StepParticipants {
         }
     }
 
-    pub fn knows(&self, term: &str) -> bool {
+    pub(super) fn knows(&self, term: &str) -> bool {
         self.terms.contains(&term)
     }
 
     /// Returns the index of the row that is the shelf of `holder`.
-    pub fn shelf(&self, holder: &ShelfOwner) -> Option<usize> {
+    pub(super) fn shelf(&self, holder: &ShelfOwner) -> Option<usize> {
         self.holders.iter().position(|it| it.as_ref() == Some(holder))
     }
 
     /// Returns the index of the shelf on which `client` keeps its records, or else that of its `group`.
-    pub fn shelf_of(&self, client: NodeId, group: Option<&String>) -> Option<usize> {
+    pub(crate) fn shelf_of(&self, client: NodeId, group: Option<&String>) -> Option<usize> {
         let own = self.shelf(&ShelfOwner::Client(client)).or_else(|| self.shelf(&ShelfOwner::Store(client)));
         own.or_else(|| self.shelf(&ShelfOwner::Group(group?.clone())))
     }

@@ -10,7 +10,7 @@ use super::{
 };
 
 /// The part that stands for whichever controller is active.
-pub const CONTROLLER: &str = "controller";
+pub(crate) const CONTROLLER: &str = "controller";
 /// The space for a countdown whose subject has no row.
 pub const COUNTDOWN: Place = Place::Above("countdown");
 /// The line above the rows, which is as wide as they are.

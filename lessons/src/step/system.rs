@@ -16,7 +16,7 @@ pub(super) struct ApplicationEvents {
 }
 
 impl ApplicationEvents {
-    pub fn until(ending: &Moment) -> Self {
+    pub(super) fn until(ending: &Moment) -> Self {
         let numbered = (0..).zip(ending.world.events_since(0));
         let events =
             numbered.filter(|(_, it)| is_relevant(&it.kind)).map(|(number, it)| (number, it.clone())).collect();

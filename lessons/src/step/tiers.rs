@@ -25,7 +25,7 @@ pub(super) struct TiersOutline {
 
 impl TiersOutline {
     /// Reads the `text` after the colon, and adds its mistakes to `problems`. `view` is the cluster at the ending.
-    pub fn parse(text: &str, view: &ClusterView, problems: &mut Vec<String>) -> Self {
+    pub(super) fn parse(text: &str, view: &ClusterView, problems: &mut Vec<String>) -> Self {
         let (writer, rest) = text.split_once(SEPARATOR).unwrap_or((text, ""));
         let mut outline = Self { writer: writer.trim().into(), ..Self::default() };
         let is_client = |name: &str| view.clients.iter().any(|client| client.who().name == name);
@@ -66,12 +66,12 @@ impl TiersOutline {
     }
 
     /// Whether the logs are several partitions of one topic.
-    pub fn is_one_topic(&self) -> bool {
+    pub(crate) fn is_one_topic(&self) -> bool {
         self.logs.len() > 1 && self.logs.iter().all(|(it, _)| it.topic == self.logs[0].0.topic)
     }
 
     /// Takes the declared row `name` as a tray, if it is the shelf of an actor. Returns whether it is.
-    pub fn adopt(&mut self, name: &str, spec: &StepSpec) -> bool {
+    pub(crate) fn adopt(&mut self, name: &str, spec: &StepSpec) -> bool {
         let Some(index) = spec.rows.iter().position(|row| row.name == name) else { return false };
         let RowKind::Shelf { part: Some(part), .. } = &spec.rows[index].kind else { return false };
         let Some((_, owner)) = part.split_once(':') else { return false };

@@ -29,7 +29,6 @@ use background::Workers;
 pub use leases::Lease;
 use leases::Leases;
 use replacements::Replacements;
-pub use sync::SyncHandle;
 
 /// The upper limit on the file descriptors that one disk keeps open, however high the process's own limit is. Each
 /// descriptor costs kernel memory, and reopening a file is cheap.
@@ -105,7 +104,7 @@ impl FileDisk {
         }
     }
 
-    pub fn root(&self) -> &Path {
+    pub(crate) fn root(&self) -> &Path {
         &self.root
     }
 

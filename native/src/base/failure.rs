@@ -98,7 +98,7 @@ impl std::error::Error for Failure {}
 
 /// An extension trait for `Result`. Its `doing` method converts any error into a [`Failure`] that also names the
 /// operation that failed.
-pub trait While<T> {
+pub(crate) trait While<T> {
     fn doing(self, what: impl FnOnce() -> String) -> Outcome<T>;
 }
 

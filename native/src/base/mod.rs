@@ -1,15 +1,15 @@
 //! The lowest layer: the operating system's services, configuration files, and the driver that runs a state machine.
 
-pub mod clock;
+pub(crate) mod clock;
 pub mod disk;
-pub mod driver;
+pub(crate) mod driver;
 pub mod failure;
 pub(crate) mod http;
 pub(crate) mod java_options;
 pub(crate) mod listen;
 pub(crate) mod oauth;
 pub(crate) mod origin;
-pub mod properties;
+pub(crate) mod properties;
 pub mod random;
 pub(crate) mod remote;
 pub(crate) mod tls;

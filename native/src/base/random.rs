@@ -11,7 +11,7 @@ pub fn random_u64() -> u64 {
 }
 
 /// Returns a random Kafka UUID, for use as a cluster ID, an incarnation ID or a session token.
-pub fn random_uuid() -> Uuid {
+pub(crate) fn random_uuid() -> Uuid {
     Uuid::random(&mut fastrand::Rng::with_seed(random_u64()))
 }
 

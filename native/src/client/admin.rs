@@ -70,7 +70,7 @@ pub struct Client {
 }
 
 /// Parses a bootstrap list: `HOST:PORT,HOST:PORT`. An empty host is `localhost`.
-pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
+pub(crate) fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
     let all = bootstrap.split(',').map(|text| {
         // Kafka's clients accept a listener's URL here.
         let text = text
@@ -87,7 +87,7 @@ pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
 
 /// Converts a Kafka error code into a CLI failure whose message starts with `what`, the operation that failed. `text`
 /// is the broker's error message, if any.
-pub fn kafka_error(what: &str, code: i16, text: Option<&str>) -> Failure {
+pub(crate) fn kafka_error(what: &str, code: i16, text: Option<&str>) -> Failure {
     let code = ErrorCode::from_code(code);
     let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| code.message());
     let mut failure = Failure::new(format!("{what}: {} ({text})", code.name()));
@@ -119,11 +119,11 @@ impl Client {
     }
 
     /// Connects to a PLAINTEXT listener.
-    pub fn connect_to(to: &Endpoint) -> Outcome<Self> {
+    pub(crate) fn connect_to(to: &Endpoint) -> Outcome<Self> {
         Self::connect_with(to, &Security::default())
     }
 
-    pub fn connect_with(to: &Endpoint, security: &Security) -> Outcome<Self> {
+    pub(crate) fn connect_with(to: &Endpoint, security: &Security) -> Outcome<Self> {
         Self::start(open_socket(to)?, to, security)
     }
 
@@ -203,7 +203,7 @@ impl Client {
 
     /// Returns this client with its socket's read timeout set to `within`. A later request fails if the broker sends
     /// nothing for that long.
-    pub fn with_timeout(self, within: Duration) -> Outcome<Self> {
+    pub(crate) fn with_timeout(self, within: Duration) -> Outcome<Self> {
         self.stream
             .socket
             .set_read_timeout(Some(within))

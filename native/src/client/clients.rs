@@ -45,7 +45,7 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The time limit for closing a consumer cleanly, which includes committing its offsets and leaving its group.
-pub const CLOSE_WITHIN: Duration = Duration::from_secs(5);
+pub(crate) const CLOSE_WITHIN: Duration = Duration::from_secs(5);
 
 /// Runs the future `body` to completion on a new single-threaded tokio runtime, and returns its result.
 pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
@@ -122,7 +122,7 @@ impl RunningProducer {
 
     /// Starts a producer that records trace events, which [`Self::take_events`] returns. `clock` supplies their
     /// timestamps.
-    pub fn traced(bootstrap: impl Into<Target>, config: ProducerConfig, clock: Clock) -> Outcome<Self> {
+    pub(crate) fn traced(bootstrap: impl Into<Target>, config: ProducerConfig, clock: Clock) -> Outcome<Self> {
         let outbox = Outbox::new(config.id, 0, true);
         Self::open(bootstrap, config, clock, outbox)
     }
@@ -134,7 +134,7 @@ impl RunningProducer {
         Ok(Self(drive(config.id, clock, outbox, |ctx| Producer::start(config, ctx)).secured_for(target)))
     }
 
-    pub fn take_events(&self) -> Vec<Event> {
+    pub(crate) fn take_events(&self) -> Vec<Event> {
         self.0.take_events()
     }
 
@@ -193,7 +193,7 @@ impl RunningProducer {
     }
 
     /// Starts sending the buffered records, without waiting.
-    pub fn begin_flush(&self) {
+    pub(crate) fn begin_flush(&self) {
         self.0.step(Input::Command(Command::Flush));
     }
 
@@ -223,19 +223,13 @@ impl RunningProducer {
     }
 
     /// Returns the number of records that are buffered or in flight.
-    pub fn waiting(&self) -> u64 {
+    pub(crate) fn waiting(&self) -> u64 {
         self.0.read(|producer, _, _| producer.waiting())
     }
 
     /// Waits until the producer has handled an input, such as a response or a timer, or at most 20 ms.
-    pub async fn wait_for_activity(&self) {
+    pub(crate) async fn wait_for_activity(&self) {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
-    }
-
-    /// Returns the producer's most recent error message, such as "cannot connect to ...", or `None` if there is no
-    /// current error.
-    pub fn last_error(&self) -> Option<String> {
-        self.0.read(|producer, _, _| producer.view().last_error)
     }
 
     /// Makes the producer report an `acks=0` batch as delivered only after the broker has read it. See
@@ -298,11 +292,6 @@ impl RunningConsumer {
         self.0.read(|consumer, _, _| consumer.view())
     }
 
-    /// Returns the records fetched so far, without waiting.
-    pub fn take_records(&self) -> Vec<FetchedRecord> {
-        self.0.with(|consumer, _| consumer.take_records())
-    }
-
     /// Waits briefly for records. The result is empty if none arrived.
     pub async fn poll(&self) -> Vec<FetchedRecord> {
         let records = self.0.with(|consumer, ctx| consumer.poll(ctx));
@@ -314,7 +303,7 @@ impl RunningConsumer {
     }
 
     /// Waits until the consumer has handled an input, such as a response or a timer, or at most 20 ms.
-    pub async fn wait_for_activity(&self) {
+    pub(crate) async fn wait_for_activity(&self) {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
 
@@ -323,7 +312,7 @@ impl RunningConsumer {
         self.0.read(|consumer, _, _| consumer.at_end())
     }
 
-    pub fn last_error(&self) -> Option<String> {
+    pub(crate) fn last_error(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.view().last_error)
     }
 
@@ -340,7 +329,7 @@ impl RunningConsumer {
     }
 
     /// Returns an error message if the consumer is stuck at a record batch that it cannot decode, and otherwise `None`.
-    pub fn unreadable(&self) -> Option<String> {
+    pub(crate) fn unreadable(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.unreadable())
     }
 
@@ -356,25 +345,25 @@ impl RunningConsumer {
 
     /// Starts closing the consumer, which commits its offsets and leaves its group. Unlike [`Self::close`], this
     /// returns without waiting.
-    pub fn begin_close(&self) {
+    pub(crate) fn begin_close(&self) {
         self.0.step(Input::Shutdown);
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.0.read(|consumer, _, _| consumer.is_closed())
     }
 }
 
 /// A producer, consumer or application from a simulator scenario, running against a real cluster. Besides the Kafka
 /// client, it runs the scenario's application logic, such as a consumer's poll loop.
-pub struct RunningClient(Running<Process>);
+pub(crate) struct RunningClient(Running<Process>);
 
 impl RunningClient {
     /// Starts a client that records trace events, timestamped by `clock`. Get them with [`Self::take_events`].
     ///
     /// Event IDs are allocated from `numbering`. When restarting a client, pass the value that `kill` returned, so that
     /// no ID is reused.
-    pub fn traced(
+    pub(crate) fn traced(
         bootstrap: impl Into<Target>,
         mut config: ClientConfig,
         clock: Clock,
@@ -390,53 +379,48 @@ impl RunningClient {
         Ok(Self(drive(id, clock, outbox, start).secured_for(target)))
     }
 
-    pub fn take_events(&self) -> Vec<Event> {
+    pub(crate) fn take_events(&self) -> Vec<Event> {
         self.0.take_events()
     }
 
-    pub fn view(&self) -> ClientView {
+    pub(crate) fn view(&self) -> ClientView {
         self.0.read(|process, _, _| process.client().expect("it is a client").client_view())
     }
 
     /// Discards the client's queued delivery reports and consumed records. Call this regularly, because they otherwise
     /// accumulate in memory.
-    pub fn discard_results(&self) {
+    pub(crate) fn discard_results(&self) {
         self.0.with(|process, _| _ = process.take_results());
     }
 
     /// Sends `command` to this client's application logic, such as a consumer's poll loop.
-    pub fn send_command(&self, command: ConsumerCommand) {
+    pub(crate) fn send_command(&self, command: ConsumerCommand) {
         self.0.step(Input::Command(Command::Consumer(command)));
     }
 
     /// Starts a clean shutdown without waiting for it. The client finishes its current work, commits its offsets and
     /// leaves its consumer group.
-    pub fn begin_close(&self) {
+    pub(crate) fn begin_close(&self) {
         self.0.step(Input::Shutdown);
     }
 
     /// Whether the client has exited, on request or after a fatal error.
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.0.has_exited()
     }
 
     /// Stops the client as SIGKILL would: it closes its sockets without leaving its consumer group. Returns the
     /// client's event ID counters. Pass them to `traced` on a restart, so that no ID is reused.
-    pub fn kill(self) -> Numbering {
+    pub(crate) fn kill(self) -> Numbering {
         self.0.numbering()
     }
 }
 
 /// A running Kafka command-line tool.
-pub struct RunningTool(Running<Tool>);
+pub(crate) struct RunningTool(Running<Tool>);
 
 impl RunningTool {
-    pub fn start(config: ToolConfig) -> Self {
-        let bootstrap: Vec<String> = config.client.bootstrap.iter().map(ToString::to_string).collect();
-        Self::start_with(config, bootstrap.join(",").into())
-    }
-
-    pub(crate) fn start_with(mut config: ToolConfig, target: Target) -> Self {
+    pub(crate) fn start(mut config: ToolConfig, target: Target) -> Self {
         config.client.security = target.security.client();
         let id = config.client.id;
         let outbox = Outbox::new(id, 0, false);
@@ -453,17 +437,17 @@ impl RunningTool {
     }
 
     /// Returns the tool's output so far, and whether it is still running.
-    pub fn output(&self) -> (String, bool) {
+    pub(crate) fn output(&self) -> (String, bool) {
         self.0.read(|tool, _, _| (tool.console_output().to_owned(), tool.runs()))
     }
 
-    pub fn type_line(&self, line: String) {
+    pub(crate) fn type_line(&self, line: String) {
         self.0.step(Input::Command(Command::Type(line)));
     }
 
     /// Waits until the command-line tool has handled another input, such as a response or a timer. Returns after 20 ms
     /// if it has handled none.
-    pub async fn wait_for_activity(&self) {
+    pub(crate) async fn wait_for_activity(&self) {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
 }
@@ -487,7 +471,7 @@ fn delivery_error(delivery: &Delivery, code: i16) -> String {
 }
 
 /// Sends one record and waits for its acknowledgement.
-pub fn produce_one(
+pub(crate) fn produce_one(
     bootstrap: impl Into<Target>,
     topic: &str,
     partition: Option<i32>,

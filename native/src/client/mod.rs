@@ -4,5 +4,5 @@ pub mod admin;
 pub mod clients;
 pub(crate) mod groups;
 pub(crate) mod records;
-pub mod terminal;
-pub mod workload;
+pub(crate) mod terminal;
+pub(crate) mod workload;

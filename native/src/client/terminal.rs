@@ -26,7 +26,7 @@ use crate::{
 /// A session of the web page's console, which runs Kafka command-line tools against a real cluster. If a tool is
 /// running, each input line is passed to it. Otherwise the line starts a new tool.
 #[derive(Debug, Default)]
-pub struct Terminal {
+pub(crate) struct Terminal {
     running: Option<UnboundedSender<String>>,
     commands: usize,
 }
@@ -35,16 +35,8 @@ impl Terminal {
     /// Sends a typed `line` to the running Kafka tool, or else starts it as a command against the cluster at
     /// `bootstrap`. `tell` is called whenever the new command's output or state changes. Fails if a new command does
     /// not start with a tool's name.
-    pub fn type_line(
-        &mut self,
-        bootstrap: impl Into<Target>,
-        line: String,
-        tell: impl Fn(TerminalCommand) + Send + 'static,
-    ) -> Result<(), String> {
-        self.submit(bootstrap.into(), line, tell, drop).map(drop)
-    }
-
-    /// Like [`Self::type_line`], and returns whether the line started a command. If so, `on_end` is called when that
+    ///
+    /// Returns whether the line started a command. If so, `on_end` is called when that
     /// command ends, with the reason if it could not run. The reason is passed to `tell` afterwards.
     pub(crate) fn submit(
         &mut self,
@@ -87,7 +79,7 @@ impl Terminal {
 ///
 /// The tool reads its input lines from the `typed` channel, and closing that channel interrupts it. On each change, the
 /// `tell` callback receives all output so far and whether the tool is still running.
-pub fn run(
+pub(crate) fn run(
     bootstrap: impl Into<Target>,
     line: &str,
     mut typed: UnboundedReceiver<String>,
@@ -102,7 +94,7 @@ pub fn run(
         ..AdminConfig::default()
     };
     block_on(async {
-        let tool = RunningTool::start_with(ToolConfig { client, line: line.to_owned(), users: Vec::new() }, target);
+        let tool = RunningTool::start(ToolConfig { client, line: line.to_owned(), users: Vec::new() }, target);
         // Report a tool as running even before it prints anything, so that the next input line is routed to it.
         let mut reported = None;
         loop {

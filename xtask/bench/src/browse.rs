@@ -25,7 +25,7 @@ const RUNS: usize = 5;
 const FILTERS: [(&str, &str); 2] = [("text", "refunded"), ("JSON field", "value.status == REFUNDED")];
 
 /// Measures the browser of `attach` on Kafka Lab and on Apache Kafka, over HTTP as the page uses it.
-pub fn browse(binary: &Path) -> Result<()> {
+pub(crate) fn browse(binary: &Path) -> Result<()> {
     measure("kafka-lab", binary, &LabCluster::dev(binary, &[])?.bootstrap)?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
     measure("Apache Kafka", binary, &Peer::up(&libs, 1)?.bootstrap)

@@ -7,7 +7,7 @@ use xshell::{Shell, cmd};
 
 /// Compiles the librdkafka client `xtask/bench/{name}.c` and returns the executable's path. If compilation fails,
 /// prints a hint to install librdkafka and returns `None`.
-pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
+pub(crate) fn compiled(name: &str) -> Result<Option<PathBuf>> {
     let source = xtask::root().join(format!("xtask/bench/{name}.c"));
     let output = xtask::target().join(format!("bench-{name}"));
     let sh = Shell::new()?;

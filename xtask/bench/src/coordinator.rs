@@ -27,7 +27,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const CONFIG: [(&str, &str); 2] =
     [("transaction.state.log.replication.factor", "1"), ("transaction.state.log.min.isr", "1")];
 
-pub fn coordinator(binary: &Path) -> Result<()> {
+pub(crate) fn coordinator(binary: &Path) -> Result<()> {
     let ours = measure("kafka-lab", &mut LabCluster::up_with(binary, 1, &CONFIG)?)?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
     let theirs = measure("Apache Kafka", &mut Peer::up_with(&libs, 1, &CONFIG)?)?;

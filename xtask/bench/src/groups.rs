@@ -32,7 +32,7 @@ const MEMBERS: usize = 100;
 const REBALANCES: usize = 5;
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-pub fn groups(binary: &Path) -> Result<()> {
+pub(crate) fn groups(binary: &Path) -> Result<()> {
     let ours = {
         let nodes = LabCluster::up_with(binary, NODES, &CONFIG)?;
         measure("kafka-lab", binary, &nodes.bootstrap, &nodes.pids()?)?

@@ -24,7 +24,7 @@ const ROUNDS: usize = 6;
 const SCRAPES: usize = 21;
 const RECORDS: &str = "3000000";
 
-pub fn metrics(binary: &Path) -> Result<()> {
+pub(crate) fn metrics(binary: &Path) -> Result<()> {
     let cluster = LabCluster::up(binary, 1)?;
     let (bootstrap, http) = (&cluster.bootstrap, &cluster.http_address()?);
     create_topic(binary, bootstrap, "load", 6, 1)?;

@@ -30,13 +30,13 @@ const TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Runs the partition count benchmark with 1,000 partitions on Kafka Lab and Apache Kafka. It uses first one node, and
 /// then three nodes with three replicas per partition.
-pub fn partitions(binary: &Path) -> Result<()> {
+pub(crate) fn partitions(binary: &Path) -> Result<()> {
     compare(binary, 1000)
 }
 
 /// Runs the partition count benchmark with 10,000 partitions on Kafka Lab and Apache Kafka, and with 50,000 on Kafka
 /// Lab alone. It takes half an hour, mostly for Apache Kafka.
-pub fn large(binary: &Path) -> Result<()> {
+pub(crate) fn large(binary: &Path) -> Result<()> {
     measure("kafka-lab", binary, &mut LabCluster::up(binary, 1)?, 1, LAB_ONLY_PARTITIONS)?;
     compare(binary, 10_000)
 }

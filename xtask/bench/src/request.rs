@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, Result};
 
-pub fn connect(address: &str) -> Result<TcpStream> {
+pub(crate) fn connect(address: &str) -> Result<TcpStream> {
     let stream = TcpStream::connect(address)?;
     stream.set_nodelay(true)?;
     stream.set_read_timeout(Some(Duration::from_secs(60)))?;
@@ -16,7 +16,7 @@ pub fn connect(address: &str) -> Result<TcpStream> {
 }
 
 /// Sends a request with a non-flexible header and returns the response body.
-pub fn call(stream: &mut TcpStream, api_key: u8, version: u8, body: &[u8]) -> Result<Vec<u8>> {
+pub(crate) fn call(stream: &mut TcpStream, api_key: u8, version: u8, body: &[u8]) -> Result<Vec<u8>> {
     // Key, version, correlation id, client id "b".
     let header = [0, api_key, 0, version, 0, 0, 0, 1, 0, 1, b'b'];
     let len = u32::try_from(header.len() + body.len())?;

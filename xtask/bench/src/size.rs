@@ -18,7 +18,7 @@ const KINDS: [(&str, &[&str]); 5] = [
 
 /// Prints the size of the page's WASM module: uncompressed, with Brotli and with gzip. Then prints the share
 /// of each kind of generic code.
-pub fn size() -> Result<()> {
+pub(crate) fn size() -> Result<()> {
     let page = xtask::target().join("page");
     for entry in std::fs::read_dir(page)? {
         let path = entry?.path();

@@ -21,7 +21,7 @@ const ROUND_TRIP: &str =
 
 /// Benchmarks the start-up of a one-broker cluster on Kafka Lab and Apache Kafka. The time runs from launch until a
 /// consumer group has read its first record. For Apache Kafka it includes formatting the storage.
-pub fn startup(binary: &Path) -> Result<()> {
+pub(crate) fn startup(binary: &Path) -> Result<()> {
     tools::which("kcat").context("this benchmark needs kcat")?;
     let dev = |options: &[&str]| {
         measure(&[&["kafka-lab dev"], options].concat().join(" "), || {

@@ -26,7 +26,7 @@ const BROKER: [(&str, &str); 3] =
 const RETENTION: &str = "retention.bytes=67108864";
 const PATIENCE: Duration = Duration::from_secs(120);
 
-pub fn tiered(binary: &Path) -> Result<()> {
+pub(crate) fn tiered(binary: &Path) -> Result<()> {
     let off = LabCluster::up_with(binary, 1, &BROKER)?;
     let on = LabCluster::up_at(binary, 1, free_range()?, &["--tiered"], &BROKER)?;
     let system =

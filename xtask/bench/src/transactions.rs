@@ -18,7 +18,7 @@ const RECORDS: [u32; 3] = [1, 10, 1000];
 const SECONDS: u32 = 10;
 
 /// Runs sequential transactions with librdkafka's default transactional producer against Kafka Lab and Apache Kafka.
-pub fn transactions(binary: &Path) -> Result<()> {
+pub(crate) fn transactions(binary: &Path) -> Result<()> {
     let Some(client) = client::compiled("transactions")? else { return Ok(()) };
     let ours = {
         let cluster = LabCluster::up(binary, NODES)?;

@@ -18,7 +18,7 @@ pub(super) fn precise_cpu_seconds(pids: &[u32]) -> Result<f64> {
     Ok(seconds)
 }
 
-pub fn rss_mib(pids: &[u32]) -> f64 {
+pub(crate) fn rss_mib(pids: &[u32]) -> f64 {
     memory_mib(pids, "VmRSS:")
 }
 
@@ -35,16 +35,16 @@ fn memory_mib(pids: &[u32], field: &str) -> f64 {
     kib.sum::<f64>() / 1024.0
 }
 
-pub fn median(values: &[f64]) -> f64 {
+pub(crate) fn median(values: &[f64]) -> f64 {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     sorted[sorted.len() / 2]
 }
 
 /// A benchmark's results, as (metric name, value) pairs.
-pub type Metrics = Vec<(&'static str, f64)>;
+pub(crate) type Metrics = Vec<(&'static str, f64)>;
 
-pub fn print_ratios(of: &str, ours: &Metrics, theirs: &Metrics) {
+pub(crate) fn print_ratios(of: &str, ours: &Metrics, theirs: &Metrics) {
     for ((what, ours), (_, theirs)) in ours.iter().zip(theirs) {
         println!("{of}: {what} {:.3}x of Apache Kafka's", ours / theirs);
     }

@@ -132,7 +132,7 @@ struct Options {
     record: Option<Origin>,
 }
 
-pub fn compare(args: &[String]) -> Result<()> {
+pub(crate) fn compare(args: &[String]) -> Result<()> {
     let options = Options::parse(args)?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
     let schemas = schemas::read_jars(&schemas::in_directory(&libs))?;

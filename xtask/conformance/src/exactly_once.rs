@@ -64,7 +64,7 @@ type Trial = fn(&mut Stage) -> Result<Outcome>;
 
 /// The result of one exactly-once test, in which an application's output is compared with the records expected from its
 /// input.
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The number of output records that the application should have produced.
     expected: usize,
     /// Number of times an application exited with an error and was restarted.
@@ -75,7 +75,7 @@ pub struct Outcome {
 
 /// The environment of one exactly-once test: its cluster, the `kafka-lab` binary, the Java launcher and the fault
 /// injector.
-pub struct Stage<'a> {
+pub(crate) struct Stage<'a> {
     cluster: Cluster,
     binary: &'a Path,
     java: Java,
@@ -115,7 +115,7 @@ impl Options {
     }
 }
 
-pub fn exactly_once(args: &[String]) -> Result<()> {
+pub(crate) fn exactly_once(args: &[String]) -> Result<()> {
     let options = Options::read(args)?;
     let is_selected =
         |name: &str| options.only.is_empty() || options.only.iter().any(|only| name.contains(only.as_str()));

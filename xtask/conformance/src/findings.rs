@@ -44,7 +44,7 @@ idempotence, `earliest`, `read_committed`, and an offset commit after each recor
 A record is blocked if its send failed and it is not in the log. It is lost if it was acknowledged, but is not in the log \
 or, in a plan with a consumer, was never processed. Each extra copy of a record counts as one duplicate.";
 
-pub fn findings(args: &[String]) -> Result<()> {
+pub(crate) fn findings(args: &[String]) -> Result<()> {
     let (selected, origin) = read_options(args)?;
     let client = install::python("findings.py")?;
     let libs = peer::jars()?.context("this task needs Java and Maven")?;

@@ -30,7 +30,7 @@ use self::suite::{Outcome, Scenario, Suite};
 const LIMIT: Duration = Duration::from_secs(300);
 const FULL_LIMIT: Duration = Duration::from_secs(1800);
 
-pub fn librdkafka(args: &[String]) -> Result<()> {
+pub(crate) fn librdkafka(args: &[String]) -> Result<()> {
     let (mut kafka, mut consumer_protocol, mut full) = (false, false, false);
     let (mut only, mut given) = (Vec::new(), None);
     let mut origin = None;

@@ -32,7 +32,7 @@ struct Setup {
     prometheus: String,
 }
 
-pub fn monitoring(args: &[String]) -> Result<()> {
+pub(crate) fn monitoring(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     tools::ensure_prometheus(&sh)?;
     let binary = args.first().map_or_else(|| lab::build_for_clients(Build::Checked), |it| Ok(it.into()))?;

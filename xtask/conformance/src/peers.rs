@@ -18,7 +18,7 @@
 //! and over `SASL_PLAINTEXT` and `SASL_SSL` with PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER. Each also keeps a
 //! consumer connected for four SASL session lifetimes (KIP-368). This test does not run on Apache Kafka.
 
-pub mod cluster;
+pub(crate) mod cluster;
 mod consumer_protocol;
 mod group;
 mod libraries;
@@ -102,7 +102,7 @@ impl Options {
     }
 }
 
-pub fn peers(args: &[String]) -> Result<()> {
+pub(crate) fn peers(args: &[String]) -> Result<()> {
     let options = Options::read(args)?;
     let binary = options.binary.clone().map_or_else(|| lab::build_for_clients(lab::Build::Checked), Ok)?;
 

@@ -19,7 +19,7 @@ use xtask::{
 const START_WITHIN: Duration = Duration::from_secs(180);
 const NEEDS: &str = "this task needs Java and Maven";
 
-pub fn releases() -> Result<()> {
+pub(crate) fn releases() -> Result<()> {
     interrupt::listen()?;
     test("2.8.2", "KAFKA_ZOOKEEPER", &Peer::up_with_zookeeper(&peer::broker_jars("2.8.2")?.context(NEEDS)?)?)?;
     test("3.9.1", "KAFKA_KRAFT", &Peer::up(&peer::broker_jars("3.9.1")?.context(NEEDS)?, 1)?)?;

@@ -14,7 +14,7 @@ use crate::{
 
 /// An example application, such as a Spring Kafka project, that runs to completion and prints results that can be
 /// checked.
-pub struct Application {
+pub(crate) struct Application {
     /// The name of the application's directory under `examples`.
     pub name: &'static str,
     /// The executables, such as `java` and `mvn`, that must be installed to run this example.
@@ -26,7 +26,7 @@ pub struct Application {
     expected: &'static [&'static [&'static str]],
 }
 
-pub const APPLICATIONS: [Application; 3] = [
+pub(crate) const APPLICATIONS: [Application; 3] = [
     Application {
         name: "spring-retry",
         programs: &["java", "javac", "mvn"],
@@ -73,7 +73,7 @@ pub const APPLICATIONS: [Application; 3] = [
 ];
 
 /// Runs `cargo xtask examples`: runs the example application named in `args`, or all of them, and checks their output.
-pub fn examples(args: &[String]) -> Result<()> {
+pub(crate) fn examples(args: &[String]) -> Result<()> {
     let selected = select(args)?;
     for Application { name, programs, .. } in &selected {
         if let Some(program) = programs.iter().find(|program| which(program).is_none()) {
@@ -85,7 +85,7 @@ pub fn examples(args: &[String]) -> Result<()> {
 }
 
 /// Returns the application that `args` names, or all if it names none.
-pub fn select(args: &[String]) -> Result<Vec<&'static Application>> {
+pub(crate) fn select(args: &[String]) -> Result<Vec<&'static Application>> {
     let names = APPLICATIONS.map(|application| application.name).join(", ");
     match args {
         [] => Ok(APPLICATIONS.iter().collect()),
@@ -101,7 +101,7 @@ impl Application {
     /// Runs the example application against a new cluster, which is started with the `kafka-lab` executable at
     /// `binary`. Returns an error if the application fails, or if its output lacks the expected texts in the expected
     /// order.
-    pub fn check(&self, sh: &Shell, binary: &Path) -> Result<()> {
+    pub(crate) fn check(&self, sh: &Shell, binary: &Path) -> Result<()> {
         let name = self.name;
         print_status(&format!("running examples/{name}"));
         let run = cmd!(sh, "{binary} dev --port 0 --").args(self.command.split(' '));

@@ -43,7 +43,7 @@ pub(super) struct Java {
 
 impl Java {
     /// Compiles `xtask/snippets/harness`, which must be free of warnings.
-    pub fn with_harness(jars: &Path) -> Result<Self> {
+    pub(super) fn with_harness(jars: &Path) -> Result<Self> {
         let directory = tempfile::tempdir()?;
         let class_path = env::join_paths([directory.path(), &jars.join("*")])?;
         let java = Self { directory, class_path };
@@ -55,7 +55,7 @@ impl Java {
     }
 
     /// Compiles `sources`, each a class name and its text. Returns the output of `javac` if that fails.
-    pub fn compile(&self, sources: impl Iterator<Item = (String, String)>) -> Result<Option<String>> {
+    pub(super) fn compile(&self, sources: impl Iterator<Item = (String, String)>) -> Result<Option<String>> {
         let mut javac = self.javac();
         // Otherwise the intended type errors would hide unreachable code and unhandled exceptions in all other snippets.
         javac.args(["-nowarn", "-Xmaxerrs", "1000", "-XDshould-stop.ifError=FLOW"]);

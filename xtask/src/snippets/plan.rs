@@ -87,7 +87,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub fn read(snippets: &[Snippet]) -> Result<Self> {
+    pub(super) fn read(snippets: &[Snippet]) -> Result<Self> {
         Self::parse(&fs::read_to_string(crate::root().join(FILE))?, snippets).context(FILE)
     }
 
@@ -120,7 +120,7 @@ impl Plan {
     }
 
     /// Says how many of the `total` snippets were run, and why the others were not.
-    pub fn summary(&self, total: usize) -> String {
+    pub(super) fn summary(&self, total: usize) -> String {
         let marks = &self.marks;
         let reasons = marks.not_run.iter().map(|(reason, names)| format!("{} {reason}", names.len()));
         format!(

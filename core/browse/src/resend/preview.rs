@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// The most different obstacles that a preview lists.
-pub const MAX_OBSTACLES: usize = 10;
+pub(crate) const MAX_OBSTACLES: usize = 10;
 const MAX_NAMED_GROUPS: usize = 20;
 
 /// Examines the records without sending any. A call scans for a fraction of a second, and [`Preview::add`] combines the

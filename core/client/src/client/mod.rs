@@ -37,7 +37,7 @@ pub use consumer::{Consumer, FetchedRecord, OffsetCommits, PollingConfig};
 pub use group::OffsetCommitCounts;
 pub(crate) use links::Links;
 pub use mirror::{Mirror, MirrorConfig, SyncStore, SyncWriter};
-pub use partitioner::{Partitioner, murmur2, partition_for_key};
+pub use partitioner::{Partitioner, partition_for_key};
 pub use producer::{Delivery, Producer, Record, SendError, exception_name};
 pub use registry::{Client, ClientConfig, Results, client_settings};
 pub use security::{SECURITY_SETTINGS, is_secret_setting};

@@ -1,7 +1,7 @@
 //! Chooses a record's partition: by the hash of its key, or with the sticky partitioner if it has no key
 //! (`BuiltInPartitioner`).
 
-pub use lab_common::hash::murmur2;
+pub(crate) use lab_common::hash::murmur2;
 use serde::{Deserialize, Serialize};
 
 /// The hash with which a producer maps keys to partitions. The names are those of librdkafka's `partitioner` setting.

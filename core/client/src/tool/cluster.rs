@@ -50,7 +50,7 @@ pub(super) struct ToolError {
 impl ToolError {
     /// Creates an error as Kafka's client does: with the server's message, or else the error code's default message.
     /// A lab broker words its default messages differently, so those are replaced too.
-    pub fn new(code: i16, text: Option<&str>) -> Self {
+    pub(super) fn new(code: i16, text: Option<&str>) -> Self {
         let code = ErrorCode::from_code(code);
         let text = text.filter(|text| !text.is_empty() && *text != code.message());
         let text = text.unwrap_or_else(|| super::errors::default_message(code));
@@ -98,12 +98,12 @@ pub(super) struct AdminSettings {
 }
 
 impl AdminSettings {
-    pub fn of(client: &AdminConfig) -> Self {
+    pub(super) fn of(client: &AdminConfig) -> Self {
         Self { network: client.network(), api_timeout_ms: API_TIMEOUT_MS, retry_backoff_ms: client.retry_backoff_ms }
     }
 
     /// Applies the `--timeout` of the group tools, which also bounds each request.
-    pub fn set_timeout(&mut self, timeout_ms: u32) {
+    pub(super) fn set_timeout(&mut self, timeout_ms: u32) {
         self.api_timeout_ms = timeout_ms.into();
         self.network.request_timeout_ms = self.network.request_timeout_ms.min(timeout_ms.into());
     }
@@ -151,7 +151,7 @@ pub(super) struct ResponseCache {
 }
 
 impl ResponseCache {
-    pub fn new(client: &AdminConfig, settings: AdminSettings, warnings: Out, now_ms: u64) -> Self {
+    pub(super) fn new(client: &AdminConfig, settings: AdminSettings, warnings: Out, now_ms: u64) -> Self {
         let links =
             Links::new(&client.bootstrap, settings.network, &client.security, fastrand::Rng::with_seed(client.seed));
         Self {
@@ -175,7 +175,7 @@ impl ResponseCache {
 
     /// Handles a network or timer input, and caches any response. Returns `true` if no request is in flight. The caller
     /// should then rerun the admin tool from the start, so that it continues with the cached responses.
-    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
+    pub(super) fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
         self.links.handle(ctx, input);
         self.links.expire(ctx);
         for event in self.links.take_events(ctx) {
@@ -216,11 +216,11 @@ impl ResponseCache {
     }
 
     /// Starts the first request's timeout at `now_ms`, so that it excludes the time spent waiting for the user.
-    pub fn restart_timeout(&mut self, now_ms: u64) {
+    pub(crate) fn restart_timeout(&mut self, now_ms: u64) {
         self.began_ms = now_ms;
     }
 
-    pub fn retry_cause(&self) -> Option<String> {
+    pub(super) fn retry_cause(&self) -> Option<String> {
         self.links.connect_error()
     }
 
@@ -229,13 +229,13 @@ impl ResponseCache {
         self.responses.push(CachedResponse::Nothing(ToolError { code, text: printable(why).into() }));
     }
 
-    pub fn deadline_ms(&self) -> Option<u64> {
+    pub(crate) fn deadline_ms(&self) -> Option<u64> {
         self.wake_ms
     }
 
     /// Recomputes the next wake-up time, which is the next network timeout or the next attempt to send a request,
     /// whichever is earlier.
-    pub fn update_deadline(&mut self, now_ms: u64) {
+    pub(crate) fn update_deadline(&mut self, now_ms: u64) {
         let rest = (!self.under_way).then_some(self.not_before_ms.max(now_ms + 50));
         self.wake_ms = self.links.deadline_ms(now_ms).into_iter().chain(rest).min();
     }
@@ -346,14 +346,14 @@ impl Transport for Cluster<'_, '_> {
 }
 
 impl<'a, 'b> Cluster<'a, 'b> {
-    pub fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
+    pub(super) fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
         Self { ctx, memory, next: 0, is_waiting: false }
     }
 
     /// Marks the requests made so far as final, so that they are never sent again. Without this, a retry resends
     /// every request since the previous checkpoint. Call it after a change that must not be applied twice. A broker that
     /// was looked up earlier must be looked up again afterwards.
-    pub fn checkpoint(&mut self) {
+    pub(super) fn checkpoint(&mut self) {
         if self.next > self.memory.kept {
             (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
         }

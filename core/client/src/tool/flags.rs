@@ -82,7 +82,7 @@ impl Flags {
     ///
     /// `list` holds the names of the tool's flags, separated by spaces. A suffix on a name gives the flag's `Kind`: for
     /// example, `topic=` takes a value.
-    pub fn read(list: &'static str, words: &[String]) -> Result<Self, String> {
+    pub(super) fn read(list: &'static str, words: &[String]) -> Result<Self, String> {
         let mut flags = Self::default();
         let mut words = words.iter().peekable();
         while let Some(word) = words.next() {
@@ -115,7 +115,7 @@ impl Flags {
     }
 
     /// Reads the files that the command-line flags refer to, through `host`.
-    pub fn load_files(&mut self, host: &dyn Host) -> Result<(), String> {
+    pub(crate) fn load_files(&mut self, host: &dyn Host) -> Result<(), String> {
         for (flag, value) in &self.given {
             if PROPERTY_FILES.contains(flag) {
                 self.entries.extend(host.properties(value)?.into_iter().map(|(key, value)| (*flag, key, value)));
@@ -129,32 +129,32 @@ impl Flags {
     }
 
     /// Files the loaded properties for whose key `is_moved` holds under `source` instead of their flag.
-    pub fn move_properties(&mut self, source: &'static str, is_moved: impl Fn(&str) -> bool) {
+    pub(crate) fn move_properties(&mut self, source: &'static str, is_moved: impl Fn(&str) -> bool) {
         self.entries.iter_mut().filter(|(_, key, _)| is_moved(key)).for_each(|entry| entry.0 = source);
     }
 
-    pub fn add_property(&mut self, source: &'static str, key: String, value: String) {
+    pub(crate) fn add_property(&mut self, source: &'static str, key: String, value: String) {
         self.entries.push((source, key, value));
     }
 
     /// Returns the given flags that are among `names`, with their values, in the order of the command line.
-    pub fn in_order(&self, names: &[&str]) -> impl Iterator<Item = (&'static str, &str)> {
+    pub(super) fn in_order(&self, names: &[&str]) -> impl Iterator<Item = (&'static str, &str)> {
         self.given.iter().filter(move |(flag, _)| names.contains(flag)).map(|(flag, value)| (*flag, value.as_str()))
     }
 
-    pub fn has(&self, name: &str) -> bool {
+    pub(super) fn has(&self, name: &str) -> bool {
         self.value(name).is_some()
     }
 
-    pub fn value(&self, name: &str) -> Option<&str> {
+    pub(super) fn value(&self, name: &str) -> Option<&str> {
         self.values(name).next()
     }
 
-    pub fn values(&self, name: &str) -> impl Iterator<Item = &str> {
+    pub(super) fn values(&self, name: &str) -> impl Iterator<Item = &str> {
         self.given.iter().filter(move |(given, _)| *given == name).map(|(_, value)| value.as_str())
     }
 
-    pub fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Stop> {
+    pub(super) fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Stop> {
         let Some(text) = self.value(name) else { return Ok(None) };
         match text.parse() {
             Ok(number) => Ok(Some(number)),
@@ -164,7 +164,7 @@ impl Flags {
 
     /// Returns the one flag among `actions`, such as `list` or `describe`, that the user gave. Fails with a usage error
     /// if there are none or several. The error lists `actions`, with `last` (such as `" or "`) before the final one.
-    pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
+    pub(crate) fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {
             (Some(action), None) => Ok(action),
@@ -176,12 +176,12 @@ impl Flags {
         }
     }
 
-    pub fn require(&self, name: &str) -> Result<(), Stop> {
+    pub(super) fn require(&self, name: &str) -> Result<(), Stop> {
         if self.has(name) { Ok(()) } else { misused(format!("Missing required argument \"[{name}]\"")) }
     }
 
     /// Fails with a usage error if `flag` was given together with any of `others`.
-    pub fn exclude(&self, flag: &str, others: &[&str]) -> Result<(), Stop> {
+    pub(super) fn exclude(&self, flag: &str, others: &[&str]) -> Result<(), Stop> {
         match others.iter().find(|other| **other != flag && self.has(flag) && self.has(other)) {
             Some(other) => conflict(flag, other),
             None => Ok(()),
@@ -189,13 +189,13 @@ impl Flags {
     }
 
     /// Fails with a usage error if more than one of `flags` was given.
-    pub fn at_most_one(&self, flags: &[&str]) -> Result<(), Stop> {
+    pub(crate) fn at_most_one(&self, flags: &[&str]) -> Result<(), Stop> {
         flags.iter().try_for_each(|flag| self.exclude(flag, flags))
     }
 
     /// Fails with a usage error if the user gave a flag that does not apply to `action`, such as `describe`. The
     /// allowed flags are those common to all tools and those in the space-separated list `used`.
-    pub fn only(&self, action: &str, used: &'static str) -> Result<(), Stop> {
+    pub(super) fn only(&self, action: &str, used: &'static str) -> Result<(), Stop> {
         let is_used = |flag: &str| flag == action || known(used).any(|(name, _)| name == flag);
         match self.given.iter().find(|(flag, _)| !is_used(flag)) {
             Some((flag, _)) => conflict(flag, action),
@@ -206,7 +206,7 @@ impl Flags {
     /// Returns the (key, value) properties given with the flags in `names` (`CommandLineUtils.parseKeyValueArgs`). Each
     /// flag supplies a properties file or `KEY=VALUE` arguments. The flags are read in the order of `names`, and the
     /// last value of a key wins.
-    pub fn properties(&self, names: &[&str]) -> Vec<(&str, &str)> {
+    pub(super) fn properties(&self, names: &[&str]) -> Vec<(&str, &str)> {
         let mut all: Vec<(&str, &str)> = Vec::new();
         for name in names {
             let entries = self.entries.iter().filter(|entry| entry.0 == *name).map(|e| (e.1.as_str(), e.2.as_str()));

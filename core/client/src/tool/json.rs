@@ -43,7 +43,7 @@ struct Partitions<T> {
 impl Document {
     /// Loads the JSON document that a flag's `argument` specifies. If the argument starts with `{`, it is the JSON
     /// itself. Otherwise it is the name of a file, which is read through `host`.
-    pub fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
+    pub(super) fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
         let inline = argument.trim_start_matches('\u{feff}');
         if inline.trim_start().starts_with('{') {
             return Ok(Self { origin: "the argument".into(), text: inline.into() });
@@ -60,7 +60,7 @@ impl Document {
 
     /// Parses the document's `partitions` array into entries of type `T`. Fails if the JSON is invalid, its `version`
     /// is not 1, or a partition is listed twice.
-    pub fn partitions<T: Entry>(&self) -> Result<Vec<T>, Stop> {
+    pub(super) fn partitions<T: Entry>(&self) -> Result<Vec<T>, Stop> {
         let parsed: Partitions<T> = match self.parse() {
             Ok(parsed) => parsed,
             Err(why) => return failed(format!("Invalid JSON in {}: {why}", self.origin)),
@@ -76,7 +76,7 @@ impl Document {
     }
 
     /// Parses a document that lists topics instead: `{"version": 1, "topics": [{"topic": "orders"}]}`.
-    pub fn topics(&self) -> Result<Vec<String>, Stop> {
+    pub(super) fn topics(&self) -> Result<Vec<String>, Stop> {
         let invalid = |why: &str| format!("Invalid JSON in {}: {why}", self.origin);
         let value: Value = serde_json::from_str(&self.text).or_else(|error| failed(invalid(&self.explain(&error))))?;
         if let Some(version) = value.get("version").filter(|version| version.as_i64() != Some(1)) {

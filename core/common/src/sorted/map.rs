@@ -114,7 +114,7 @@ impl<K, V> SortedMap<K, V> {
         (!self.is_empty()).then_some(OccupiedEntry { map: self, at: Position::default() })
     }
 
-    pub fn last_entry(&mut self) -> Option<OccupiedEntry<'_, K, V>> {
+    pub(crate) fn last_entry(&mut self) -> Option<OccupiedEntry<'_, K, V>> {
         let Position { chunk, index } = self.end();
         Some(OccupiedEntry { at: Position { chunk, index: index.checked_sub(1)? }, map: self })
     }

@@ -114,20 +114,12 @@ impl<T: Ord> SortedSet<T> {
         smaller.iter().filter(|item| larger.contains(item))
     }
 
-    pub fn union<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> {
-        self.iter().chain(other).collect::<SortedSet<_>>().into_iter()
-    }
-
     pub fn is_disjoint(&self, other: &Self) -> bool {
         self.intersection(other).next().is_none()
     }
 
     pub fn is_subset(&self, other: &Self) -> bool {
         self.difference(other).next().is_none()
-    }
-
-    pub fn is_superset(&self, other: &Self) -> bool {
-        other.is_subset(self)
     }
 }
 

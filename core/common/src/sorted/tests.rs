@@ -82,7 +82,6 @@ fn a_set_behaves_as_a_b_tree() {
         let items: [Vec<u8>; 2] = std::array::from_fn(|_| (0..rng.usize(..6)).map(|_| rng.u8(..6)).collect());
         let [a, b] = items.clone().map(SortedSet::from_iter);
         let [x, y] = items.map(BTreeSet::from_iter);
-        assert!(a.union(&b).eq(x.union(&y)));
         assert!(a.intersection(&b).eq(x.intersection(&y)));
         assert!(a.difference(&b).eq(x.difference(&y)));
         assert_eq!(a.is_subset(&b), x.is_subset(&y));

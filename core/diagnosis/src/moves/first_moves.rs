@@ -40,7 +40,7 @@ pub(super) enum FirstMove {
 
 impl FirstMove {
     /// Returns the buttons of this move, or none if the cluster has no target for it.
-    pub fn offer(self, situation: &Situation<'_>) -> Vec<Move> {
+    pub(super) fn offer(self, situation: &Situation<'_>) -> Vec<Move> {
         let member = situation.consumers(ProcessState::Alive).find(|it| it.group_id.is_some());
         Vec::from_iter(match self {
             Self::KillLeader => experiments::kill_leader(situation).map(|it| it.opening),

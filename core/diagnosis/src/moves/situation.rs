@@ -29,7 +29,12 @@ pub(super) struct Situation<'a> {
 }
 
 impl<'a> Situation<'a> {
-    pub fn new(view: &'a ClusterView, diagnosis: &'a Diagnosis, evidence: Evidence<'a>, subject: &'a Subject) -> Self {
+    pub(super) fn new(
+        view: &'a ClusterView,
+        diagnosis: &'a Diagnosis,
+        evidence: Evidence<'a>,
+        subject: &'a Subject,
+    ) -> Self {
         let events = evidence.events;
         let actions = events.iter().filter(|it| it.at >= evidence.since && it.kind.is_action()).cloned().collect();
 
@@ -43,16 +48,16 @@ impl<'a> Situation<'a> {
     }
 
     /// Returns the time of the latest matching action.
-    pub fn last(&self, matches: &dyn Fn(&Event) -> bool) -> Option<Time> {
+    pub(super) fn last(&self, matches: &dyn Fn(&Event) -> bool) -> Option<Time> {
         self.actions.iter().rfind(|it| matches(it)).map(|it| it.at)
     }
 
-    pub fn last_kill(&self, is_victim: &dyn Fn(NodeId) -> bool) -> Option<Time> {
+    pub(crate) fn last_kill(&self, is_victim: &dyn Fn(NodeId) -> bool) -> Option<Time> {
         self.last(&|it| it.kind == EventKind::Killed && is_victim(it.node))
     }
 
     /// Returns the time and the value of the latest change to a producer's `acks`.
-    pub fn acks_change(&self, producer: NodeId) -> Option<(Time, &str)> {
+    pub(crate) fn acks_change(&self, producer: NodeId) -> Option<(Time, &str)> {
         self.actions.iter().rev().filter(|it| it.node == producer).find_map(|it| match &it.kind {
             EventKind::Pipeline(PipelineEvent::Configured { key, value }) if key == "acks" => {
                 Some((it.at, value.as_str()))
@@ -61,27 +66,27 @@ impl<'a> Situation<'a> {
         })
     }
 
-    pub fn harm(&self, kind: HarmKind) -> Option<&Harm> {
+    pub(super) fn harm(&self, kind: HarmKind) -> Option<&Harm> {
         self.diagnosis.harms.iter().find(|it| it.kind == kind)
     }
 
-    pub fn is_broker(&self, id: NodeId) -> bool {
+    pub(super) fn is_broker(&self, id: NodeId) -> bool {
         self.view.node(id).is_some_and(|it| it.broker.is_some())
     }
 
     /// Returns the lab's running producers.
-    pub fn producers(&self) -> impl Iterator<Item = &'a ProducerView> {
+    pub(super) fn producers(&self) -> impl Iterator<Item = &'a ProducerView> {
         self.view.producers().filter(|it| !it.foreign && it.process == ProcessState::Alive)
     }
 
     /// Returns the first of the lab's running producers and applications that uses transactions.
-    pub fn transactional_writer(&self) -> Option<NodeId> {
+    pub(crate) fn transactional_writer(&self) -> Option<NodeId> {
         let mut running = self.view.writers().filter(|it| !it.foreign && it.process == ProcessState::Alive);
         running.find(|it| it.transactional_id.is_some()).map(|it| it.id)
     }
 
     /// Returns the lab's consumers that are in `state`, except those of applications.
-    pub fn consumers(&self, state: ProcessState) -> impl Iterator<Item = &'a ConsumerView> {
+    pub(super) fn consumers(&self, state: ProcessState) -> impl Iterator<Item = &'a ConsumerView> {
         self.view.clients.iter().filter_map(move |client| match client {
             ClientView::Consumer(it) if !it.foreign && it.process == state => Some(it),
             _ => None,
@@ -89,7 +94,7 @@ impl<'a> Situation<'a> {
     }
 
     /// Returns a partition to which `producer` writes, and whose leader a follower could replace.
-    pub fn written_by(&self, producer: NodeId) -> Option<&PartitionView> {
+    pub(crate) fn written_by(&self, producer: NodeId) -> Option<&PartitionView> {
         let events = recent(self.view, self.events, WRITING_MS).iter().rev();
         let sends = events.filter(|it| it.node == producer && matches!(it.kind, EventKind::BatchSent { .. }));
         self.partitions

@@ -88,12 +88,12 @@ pub(super) fn partitions(view: &ClusterView) -> impl Iterator<Item = &PartitionV
 }
 
 impl Blockage {
-    pub fn client(&self) -> Option<NodeId> {
+    pub(super) fn client(&self) -> Option<NodeId> {
         if let Reason::CutOff { producer, .. } = self.reason { Some(producer) } else { None }
     }
 
     /// Returns the time and the narrative number of the latest change that left the writes blocked.
-    pub fn cause(&self, narratives: &[NarrativeFacts], view: &ClusterView) -> Option<(Time, u64)> {
+    pub(super) fn cause(&self, narratives: &[NarrativeFacts], view: &ClusterView) -> Option<(Time, u64)> {
         let is_action = |it: &&Event| match (self.reason, &it.kind) {
             (Reason::CutOff { producer, leader }, EventKind::LinkCut { a, b, .. }) => {
                 [(*a, *b), (*b, *a)].contains(&(producer, leader))
@@ -121,7 +121,7 @@ impl Blockage {
         narratives.iter().filter_map(latest).max()
     }
 
-    pub fn text(&self, view: &ClusterView) -> String {
+    pub(super) fn text(&self, view: &ClusterView) -> String {
         let partition = &self.partition;
         match self.reason {
             Reason::Offline => {

@@ -45,7 +45,7 @@ pub(super) struct NarrativeFacts {
 
 impl NarrativeFacts {
     /// Returns the nodes that were acted on, including both ends of each link.
-    pub fn nodes(&self) -> Vec<NodeId> {
+    pub(super) fn nodes(&self) -> Vec<NodeId> {
         let mut nodes = Vec::from_iter(self.reconnected.filter(|_| self.has_action(&EventKind::LinksHealed)));
         for action in &self.actions {
             match action.kind {
@@ -64,24 +64,24 @@ impl NarrativeFacts {
         nodes
     }
 
-    pub fn has_action(&self, kind: &EventKind) -> bool {
+    pub(crate) fn has_action(&self, kind: &EventKind) -> bool {
         self.actions.iter().any(|it| it.kind == *kind)
     }
 
-    pub fn cuts(&self, one: NodeId, other: NodeId) -> bool {
+    pub(super) fn cuts(&self, one: NodeId, other: NodeId) -> bool {
         self.actions
             .iter()
             .any(|it| matches!(it.kind, EventKind::LinkCut { a, b, .. } if [(a, b), (b, a)].contains(&(one, other))))
     }
 
     /// Whether the actions stop `node`, or cut several of its links.
-    pub fn silences(&self, node: NodeId) -> bool {
+    pub(crate) fn silences(&self, node: NodeId) -> bool {
         let cuts = |it: &&Event| matches!(it.kind, EventKind::LinkCut { a, b, .. } if a == node || b == node);
         self.actions.iter().any(|it| it.node == node && faults::is_outage(&it.kind))
             || self.actions.iter().filter(cuts).count() > 1
     }
 
-    pub fn repeats(&self, earlier: &Self) -> bool {
+    pub(crate) fn repeats(&self, earlier: &Self) -> bool {
         self.note == earlier.note
             && self.actions.iter().map(|it| &it.kind).eq(earlier.actions.iter().map(|it| &it.kind))
     }
@@ -104,7 +104,7 @@ pub(super) struct Fact {
 }
 
 impl Fact {
-    pub fn sets_min_isr(&self) -> bool {
+    pub(crate) fn sets_min_isr(&self) -> bool {
         matches!(&self.event.kind, EventKind::ConfigChanged { key, .. } if key == "min.insync.replicas")
     }
 }
@@ -161,7 +161,7 @@ pub(super) enum Detail {
 
 impl Effect {
     /// The kinds that compete for steps, the most important first. A narrative with too many leaves out the last.
-    pub const BY_IMPORTANCE: [Self; 25] = [
+    pub(crate) const BY_IMPORTANCE: [Self; 25] = [
         Self::Offline,
         Self::Elected,
         Self::StaleAcknowledged,
@@ -189,7 +189,7 @@ impl Effect {
         Self::Other,
     ];
 
-    pub fn of(event: &EventKind) -> Option<Self> {
+    pub(super) fn of(event: &EventKind) -> Option<Self> {
         Some(match event {
             EventKind::PartitionChanged { leader: ..0, previous_leader: 0.., .. } => Self::Offline,
             EventKind::PartitionChanged { leader, previous_leader, .. } if leader != previous_leader => Self::Elected,
@@ -231,12 +231,12 @@ impl Effect {
     }
 
     /// Whether it happens again and again while its fault lasts.
-    pub fn recurs(self) -> bool {
+    pub(crate) fn recurs(self) -> bool {
         matches!(self, Self::StaleAcknowledged | Self::StaleAppended | Self::TimedOut)
     }
 
     /// Returns the kinds that make a step of this kind redundant.
-    pub fn implied_by(self) -> &'static [Self] {
+    pub(crate) fn implied_by(self) -> &'static [Self] {
         match self {
             Self::IsrShrunk => &[Self::Elected, Self::Offline, Self::Reassigned],
             Self::IsrExpanded => &[Self::Reassigned],

@@ -104,7 +104,7 @@ pub(super) struct HarmLog(Vec<(u64, Harm)>);
 
 impl HarmLog {
     /// Once the log is full, an old occurrence joins a later one, so that the run's totals remain exact.
-    pub fn add(&mut self, narrative: u64, harm: Harm) {
+    pub(super) fn add(&mut self, narrative: u64, harm: Harm) {
         if harm.records > 0 {
             self.0.push((narrative, harm));
         }
@@ -120,12 +120,12 @@ impl HarmLog {
         }
     }
 
-    pub fn first(&self, narrative: u64, kind: HarmKind) -> Option<Time> {
+    pub(super) fn first(&self, narrative: u64, kind: HarmKind) -> Option<Time> {
         self.0.iter().find(|(number, it)| *number == narrative && it.kind == kind).map(|(_, it)| it.at)
     }
 
     /// Returns one total for each kind, of one narrative or of all, with the latest last.
-    pub fn totals(&self, narrative: Option<u64>, period: RangeInclusive<Time>) -> Vec<Harm> {
+    pub(super) fn totals(&self, narrative: Option<u64>, period: RangeInclusive<Time>) -> Vec<Harm> {
         let mut totals: Vec<Harm> = Vec::new();
         for (_, harm) in self
             .0

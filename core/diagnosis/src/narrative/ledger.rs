@@ -40,7 +40,7 @@ pub(super) struct Loss {
 }
 
 impl LossLedger {
-    pub fn observe(&mut self, event: &Event) {
+    pub(super) fn observe(&mut self, event: &Event) {
         self.is_simulated |= event.cause.is_some_and(|cause| cause.node() != event.id.node());
         match &event.kind {
             EventKind::BecameLeader { partition, leader_epoch, start_offset } => {
@@ -67,7 +67,7 @@ impl LossLedger {
         }
     }
 
-    pub fn lost(&self, now: Time, producer: Option<NodeId>) -> Option<u64> {
+    pub(super) fn lost(&self, now: Time, producer: Option<NodeId>) -> Option<u64> {
         let losses = || self.losses.iter().filter(|it| it.at <= now);
         let lost: i64 = losses().filter(|it| producer.is_none() || it.producer == producer).map(|it| it.records).sum();
 
@@ -78,7 +78,7 @@ impl LossLedger {
     }
 
     /// Adds up `losses`, unless no record remains lost.
-    pub fn total(&self, losses: &mut dyn Iterator<Item = &Loss>) -> Option<Harm> {
+    pub(super) fn total(&self, losses: &mut dyn Iterator<Item = &Loss>) -> Option<Harm> {
         let losses: Vec<&Loss> = losses.collect();
         let records = u64::try_from(losses.iter().map(|it| it.records).sum::<i64>()).ok().filter(|it| *it > 0)?;
         let last = losses.iter().rfind(|it| it.records > 0)?;
@@ -97,22 +97,22 @@ impl LossLedger {
     }
 
     /// Whether every acknowledgement and election up to `now` was observed.
-    pub fn is_complete(&self, now: Time) -> bool {
+    pub(super) fn is_complete(&self, now: Time) -> bool {
         !self.partitions.is_empty() && self.doubted_since.is_none_or(|since| since > now)
     }
 
     /// Whether a fault between `from` and `until` could have lost a write with `acks=0`.
-    pub fn has_unconfirmed(&self, from: Time, until: Time) -> bool {
+    pub(crate) fn has_unconfirmed(&self, from: Time, until: Time) -> bool {
         self.unconfirmed.iter().any(|(_, first, last)| *first <= until && last.plus_ms(UNREPLICATED_MS) >= from)
     }
 
     /// Returns the partition's leader epochs that had begun by `now`, oldest first.
-    pub fn epochs(&self, partition: &TopicPartition, now: Time) -> impl DoubleEndedIterator<Item = &Epoch> {
+    pub(crate) fn epochs(&self, partition: &TopicPartition, now: Time) -> impl DoubleEndedIterator<Item = &Epoch> {
         let epochs = self.partitions.get(partition).map_or(&[][..], |it| &it.epochs);
         epochs.iter().filter(move |it| it.began <= now)
     }
 
-    pub fn led_by(&self, broker: NodeId) -> impl Iterator<Item = &TopicPartition> {
+    pub(crate) fn led_by(&self, broker: NodeId) -> impl Iterator<Item = &TopicPartition> {
         let leads =
             move |lineage: &LogLineage| lineage.epochs.last().is_some_and(|it| it.leader == broker && !it.is_over);
         self.partitions.iter().filter(move |(_, lineage)| leads(lineage)).map(|(partition, _)| partition)

@@ -76,12 +76,12 @@ pub(super) struct Truncation {
 }
 
 impl LogLineage {
-    pub fn epoch(&self, number: i32) -> Option<&Epoch> {
+    pub(crate) fn epoch(&self, number: i32) -> Option<&Epoch> {
         self.epochs.iter().rfind(|it| it.number == number)
     }
 
     /// Adds an epoch. A simulation omits no event once the first was observed, but a real cluster may.
-    pub fn begin(&mut self, leader: NodeId, number: i32, start_offset: i64, began: Time, is_simulated: bool) {
+    pub(super) fn begin(&mut self, leader: NodeId, number: i32, start_offset: i64, began: Time, is_simulated: bool) {
         let mut cache = self.log_of(leader).map_or_else(Vec::new, |it| it.cache.clone());
         cache.retain(|(_, start)| *start < start_offset);
         cache.drain(..cache.len().saturating_sub(MAX_EPOCHS));
@@ -115,16 +115,16 @@ impl LogLineage {
         self.follow(leader, number);
     }
 
-    pub fn has_replica(&self, broker: NodeId) -> bool {
+    pub(crate) fn has_replica(&self, broker: NodeId) -> bool {
         self.replicas.iter().any(|(id, _)| *id == broker)
     }
 
-    pub fn is_in_sync_follower(&self, broker: NodeId) -> bool {
+    pub(crate) fn is_in_sync_follower(&self, broker: NodeId) -> bool {
         self.epochs.last().is_some_and(|it| it.leader != broker)
             && self.isr.as_ref().map_or_else(|| self.has_replica(broker), |isr| isr.contains(&broker))
     }
 
-    pub fn follow(&mut self, broker: NodeId, epoch: i32) {
+    pub(super) fn follow(&mut self, broker: NodeId, epoch: i32) {
         match self.replicas.iter_mut().find(|(id, _)| *id == broker) {
             Some(replica) => replica.1 = epoch,
             None => self.replicas.push((broker, epoch)),
@@ -132,7 +132,7 @@ impl LogLineage {
     }
 
     /// Records a leader's append on a real cluster, whose producers report nothing.
-    pub fn append(&mut self, batch: Batch) {
+    pub(super) fn append(&mut self, batch: Batch) {
         if let Some(epoch) = self.epochs.iter_mut().rfind(|it| it.number == batch.epoch) {
             if batch.base_offset > epoch.end_offset {
                 self.observed_from = batch.base_offset;
@@ -149,19 +149,19 @@ impl LogLineage {
     }
 
     /// Remembers the epoch of a response's batch, which the broker may have truncated when the response arrives.
-    pub fn respond(&mut self, broker: NodeId, offset: i64) {
+    pub(super) fn respond(&mut self, broker: NodeId, offset: i64) {
         if self.responses.len() == MAX_BATCHES {
             self.responses.pop_front();
         }
         self.responses.push_back((broker, offset, self.epoch_at(broker, offset)));
     }
 
-    pub fn take_response(&mut self, broker: NodeId, offset: i64) -> Option<i32> {
+    pub(crate) fn take_response(&mut self, broker: NodeId, offset: i64) -> Option<i32> {
         let index = self.responses.iter().rposition(|it| (it.0, it.1) == (broker, offset))?;
         self.responses.remove(index).map(|(.., epoch)| epoch)
     }
 
-    pub fn add(&mut self, run: Run) {
+    pub(super) fn add(&mut self, run: Run) {
         if let Some(last) = self.runs.back_mut()
             && (last.producer, last.epoch, last.end(), last.lost_in)
                 == (run.producer, run.epoch, run.offset, run.lost_in)
@@ -181,7 +181,7 @@ impl LogLineage {
     }
 
     /// Counts the lost records that `broker` has at the offsets `from..to`.
-    pub fn lost_between(&self, broker: NodeId, from: i64, to: i64) -> Truncation {
+    pub(crate) fn lost_between(&self, broker: NodeId, from: i64, to: i64) -> Truncation {
         let own = || self.runs.iter().filter(|run| run.lost > 0);
         let overlap = |run: &Run| {
             let first = from.max(run.end() - i64::from(run.lost));
@@ -195,7 +195,7 @@ impl LogLineage {
     }
 
     /// Returns the leader epoch of the record that `broker` has at `offset`, or -1.
-    pub fn epoch_at(&self, broker: NodeId, offset: i64) -> i32 {
+    pub(crate) fn epoch_at(&self, broker: NodeId, offset: i64) -> i32 {
         let entry = self.log_of(broker).and_then(|log| log.cache.iter().rfind(|(_, start)| *start <= offset));
         entry.map_or(-1, |(epoch, _)| *epoch)
     }
@@ -207,7 +207,7 @@ impl LogLineage {
 
 impl Epoch {
     /// Asks the history checker how many records of `run` this epoch's leader lacks.
-    pub fn lacks(&self, run: &Run) -> u32 {
+    pub(super) fn lacks(&self, run: &Run) -> u32 {
         if run.epoch >= self.number {
             return 0;
         }
@@ -224,7 +224,7 @@ impl Epoch {
 }
 
 impl Run {
-    pub fn new(producer: Option<NodeId>, offset: i64, count: u32, epoch: i32) -> Self {
+    pub(super) fn new(producer: Option<NodeId>, offset: i64, count: u32, epoch: i32) -> Self {
         Self { producer, offset, count, epoch, lost: 0, lost_in: -1 }
     }
 

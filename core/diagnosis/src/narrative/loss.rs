@@ -77,7 +77,7 @@ pub(super) struct ErasedRecords {
 
 impl LossContext {
     /// Takes the partition's events, and the faults of every broker's power and disk.
-    pub fn observe(&mut self, event: &Event) {
+    pub(super) fn observe(&mut self, event: &Event) {
         match (&event.kind, self.logs.get_mut(&event.node)) {
             (EventKind::Appended { last_offset, .. }, _) => {
                 self.logs.insert(event.node, StoredLog { end_offset: last_offset + 1, has_lost_power: false });
@@ -94,7 +94,12 @@ impl LossContext {
 
     /// Notes that `leader` leads from `start_offset`, and returns what it has lost of its own log. The acknowledged
     /// records end at `acknowledged_to`.
-    pub fn begin_epoch(&mut self, leader: NodeId, start_offset: i64, acknowledged_to: i64) -> Option<ErasedRecords> {
+    pub(crate) fn begin_epoch(
+        &mut self,
+        leader: NodeId,
+        start_offset: i64,
+        acknowledged_to: i64,
+    ) -> Option<ErasedRecords> {
         let stored = self.logs.insert(leader, StoredLog { end_offset: start_offset, has_lost_power: false })?;
         let cause = if stored.has_lost_power { LossCause::Unflushed } else { LossCause::DamagedLog };
         (stored.end_offset > start_offset)
@@ -104,7 +109,7 @@ impl LossContext {
 
 impl LogLineage {
     /// Returns why the leader of `epoch` lacks acknowledged records, or `None` if its election was not observed.
-    pub fn cause(&self, epoch: i32) -> Option<LossCause> {
+    pub(super) fn cause(&self, epoch: i32) -> Option<LossCause> {
         let erased_records = self.epoch(epoch)?.erased_records;
 
         // A broker that fails before it leads may be elected again, and is then in the ISR.

@@ -39,16 +39,16 @@ struct Member {
 }
 
 impl Group {
-    pub fn new(id: &str) -> Self {
+    pub(super) fn new(id: &str) -> Self {
         Self { id: id.into(), ..Self::default() }
     }
 
-    pub fn client(&self, member: &str) -> Option<String> {
+    pub(super) fn client(&self, member: &str) -> Option<String> {
         self.members.iter().find(|it| it.id == member)?.client.clone()
     }
 
     /// Applies an event of this group. Returns the outcome if it completes a rebalance.
-    pub fn observe(&mut self, event: &Event, earlier: &[Event]) -> Option<Detail> {
+    pub(super) fn observe(&mut self, event: &Event, earlier: &[Event]) -> Option<Detail> {
         match &event.kind {
             EventKind::MemberJoined { member, client, .. } => self.member(member).client = Some(client.clone()),
             EventKind::StaticMemberReturned { old_member, member, .. } => self.member(old_member).id = member.clone(),
@@ -129,11 +129,11 @@ impl Group {
         Detail::Moves(self.owners.iter().filter_map(moved).collect())
     }
 
-    pub fn reads(&self, topic: &str) -> bool {
+    pub(super) fn reads(&self, topic: &str) -> bool {
         self.owners.iter().any(|(partition, _)| partition.topic == topic)
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.members.is_empty()
     }
 

@@ -58,7 +58,7 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    pub fn new(head: &RequestHead, error: ErrorCode) -> Self {
+    pub(super) fn new(head: &RequestHead, error: ErrorCode) -> Self {
         let version = head.api_version;
         let code = errors::for_version(head.api_key, version, error).code();
         Self { version, error, code, is_request_wide: errors::is_request_wide(head.api_key, error) }

@@ -43,7 +43,7 @@ pub(super) struct Scope {
 }
 
 impl Scope {
-    pub fn has_topic(&self, (name, id): &TopicRef) -> bool {
+    pub(crate) fn has_topic(&self, (name, id): &TopicRef) -> bool {
         self.topic.as_ref().is_none_or(|own| own.0 == *name || (own.1 == *id && *id != Uuid::ZERO))
     }
 
@@ -52,7 +52,7 @@ impl Scope {
     }
 
     /// Whether a request names a partition in the scope. Metadata and CreateTopics name only topics.
-    pub fn is_named_in(&self, head: &RequestHead, body: &Bytes) -> bool {
+    pub(crate) fn is_named_in(&self, head: &RequestHead, body: &Bytes) -> bool {
         self.search(head, body) == Some(true)
     }
 
@@ -91,13 +91,13 @@ impl Scope {
     }
 
     /// Returns the partitions of `topics` that are in the scope.
-    pub fn select<'a, T: Topic>(&self, topics: &'a mut [T]) -> Vec<&'a mut T::Partition> {
+    pub(super) fn select<'a, T: Topic>(&self, topics: &'a mut [T]) -> Vec<&'a mut T::Partition> {
         let topics = topics.iter_mut().filter(|topic| self.has_topic(&topic.key()));
         topics.flat_map(|topic| topic.partitions()).filter(|it| self.has_partition(T::index(it))).collect()
     }
 
     /// Moves the partitions that are in the scope out of `topics`. Neither list keeps a topic without partitions.
-    pub fn take<T: Topic>(&self, topics: &mut Vec<T>) -> Vec<T> {
+    pub(super) fn take<T: Topic>(&self, topics: &mut Vec<T>) -> Vec<T> {
         let mut taken = Vec::new();
         for mut topic in mem::take(topics) {
             let has_topic = self.has_topic(&topic.key());

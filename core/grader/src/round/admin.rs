@@ -36,7 +36,12 @@ pub(super) fn check(error_code: i16) -> Result<(), String> {
 }
 
 impl Lab {
-    pub async fn call<R: Request>(&self, broker: NodeId, version: i16, request: &R) -> Result<R::Response, String> {
+    pub(super) async fn call<R: Request>(
+        &self,
+        broker: NodeId,
+        version: i16,
+        request: &R,
+    ) -> Result<R::Response, String> {
         let conn = {
             let mut state = self.state();
             let idle = state.relay.idle.iter().position(|(it, _)| *it == broker);
@@ -74,7 +79,11 @@ impl Lab {
     }
 
     /// Repeats `attempt` until it succeeds. `what` completes "the grader could not".
-    pub async fn retry<T>(&self, what: &str, mut attempt: impl AsyncFnMut() -> Result<T, String>) -> Result<T, String> {
+    pub(super) async fn retry<T>(
+        &self,
+        what: &str,
+        mut attempt: impl AsyncFnMut() -> Result<T, String>,
+    ) -> Result<T, String> {
         let end = self.now() + RETRY_MS;
         loop {
             match attempt().await {
@@ -85,14 +94,14 @@ impl Lab {
     }
 
     /// Returns the metadata of all topics.
-    pub async fn metadata(&self) -> Result<MetadataResponse, String> {
+    pub(super) async fn metadata(&self) -> Result<MetadataResponse, String> {
         let metadata = self.call_any(12, &MetadataRequest { topics: None, ..Default::default() }).await?;
         self.state().observed.learn_topics(&metadata);
         Ok(metadata)
     }
 
     /// Returns the leader of every partition of `topics`. A topic that does not exist has none.
-    pub async fn leaders(&self, topics: &[String]) -> Result<SortedMap<Partition, NodeId>, String> {
+    pub(super) async fn leaders(&self, topics: &[String]) -> Result<SortedMap<Partition, NodeId>, String> {
         let mut leaders = SortedMap::new();
         for topic in self.metadata().await?.topics {
             let Some(name) = topic.name.filter(|name| topics.contains(name)) else { continue };
@@ -105,7 +114,7 @@ impl Lab {
     }
 
     /// Waits until every broker is registered, and the coordinators' topics exist.
-    pub async fn prepare(&self) -> Result<(), String> {
+    pub(super) async fn prepare(&self) -> Result<(), String> {
         let cluster = self.state().cluster.clone();
         let is_complete = |it: MetadataResponse| (it.brokers.len() == usize::from(cluster.brokers)).then_some(());
         self.retry("reach the brokers", async || is_complete(self.metadata().await?).ok_or("one is missing".into()))
@@ -117,7 +126,7 @@ impl Lab {
     }
 
     /// Creates a topic, and waits until every broker knows its leaders.
-    pub async fn create_topic(
+    pub(super) async fn create_topic(
         &self,
         name: &str,
         partitions: i32,
@@ -167,7 +176,7 @@ impl Lab {
     }
 
     /// Adds `more` partitions to a topic, and returns their new number.
-    pub async fn add_partitions(&self, name: &str, more: i32) -> Result<i32, String> {
+    pub(super) async fn add_partitions(&self, name: &str, more: i32) -> Result<i32, String> {
         let what = format!("add partitions to {name}");
         let before = self.retry(&what, async || self.leaders(&[name.into()]).await).await?.len();
         let count = before as i32 + more;
@@ -185,7 +194,7 @@ impl Lab {
     }
 
     /// Commits offset 0 of each partition of the input, as if `group` had been reading the topic since its creation.
-    pub async fn commit_beginning(&self, group: &str) -> Result<(), String> {
+    pub(crate) async fn commit_beginning(&self, group: &str) -> Result<(), String> {
         let input = self.state().challenge.input.clone();
         let start = |partition_index| OffsetCommitRequestPartition { partition_index, ..Default::default() };
         let partitions = (0..input.partitions).map(start).collect();
@@ -198,13 +207,13 @@ impl Lab {
         self.retry("commit the group's offsets", commit).await
     }
 
-    pub async fn coordinator(&self, key_type: i8, key: &str) -> Result<NodeId, String> {
+    pub(super) async fn coordinator(&self, key_type: i8, key: &str) -> Result<NodeId, String> {
         let found = self.call_any(4, &FindCoordinatorRequest::for_key(4, key_type, key)).await?.into_coordinator();
         check(found.error_code).map(|()| NodeId(found.node_id))
     }
 
     /// Initializes a transactional ID, which fences its previous producer and aborts that one's open transaction.
-    pub async fn init_transactions(&self, id: &str) -> Result<InitProducerIdResponse, String> {
+    pub(crate) async fn init_transactions(&self, id: &str) -> Result<InitProducerIdResponse, String> {
         let request = InitProducerIdRequest {
             transactional_id: Some(id.into()),
             transaction_timeout_ms: 60_000,
@@ -219,12 +228,12 @@ impl Lab {
 
     /// Does now what Kafka's timeouts would do later to a run that has ended: `session.timeout.ms` and
     /// `transaction.timeout.ms` take 45 s and 60 s by default.
-    pub async fn expire(&self, run: usize) {
+    pub(super) async fn expire(&self, run: usize) {
         self.expire_transactions(run).await;
         self.expire_session(run).await;
     }
 
-    pub async fn expire_session(&self, run: usize) {
+    pub(crate) async fn expire_session(&self, run: usize) {
         let members = std::mem::take(&mut self.state().programs.runs[run].members);
         let mut was_member = false;
         for member in members {
@@ -262,7 +271,7 @@ impl Lab {
         Ok(error_code == 0)
     }
 
-    pub async fn expire_transactions(&self, run: usize) {
+    pub(crate) async fn expire_transactions(&self, run: usize) {
         let transactions = self.state().observed.transactions.clone();
         for (id, _) in transactions.iter().filter(|(_, it)| it.run == run && it.open_since.is_some()) {
             if self.init_transactions(id).await.is_ok() {
@@ -271,7 +280,7 @@ impl Lab {
         }
     }
 
-    pub async fn act(&self, action: Action) -> Result<(), String> {
+    pub(super) async fn act(&self, action: Action) -> Result<(), String> {
         self.state().outputs.push(Output::Act(action));
         self.wait(|state| state.acted.pop_front()).await
     }

@@ -36,7 +36,7 @@ pub(super) enum Change {
 
 impl Change {
     /// Returns one change of each kind, in a random order.
-    pub fn all(rng: &mut fastrand::Rng) -> [Self; 3] {
+    pub(super) fn all(rng: &mut fastrand::Rng) -> [Self; 3] {
         let mut fields = NEW_FIELDS.to_vec();
         random::shuffle(rng, &mut fields);
         fields.truncate(1 + random::index(rng, 2));
@@ -46,7 +46,7 @@ impl Change {
     }
 
     /// Returns a predicate for a sentence about the version that makes the change.
-    pub fn describe(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         match self {
             Self::Prepend(fields) => {
                 let names: Vec<&str> = fields.iter().map(|(name, _)| *name).collect();
@@ -58,7 +58,7 @@ impl Change {
     }
 
     /// Returns the rule that applies to it, from "Schema Resolution" in the Avro specification.
-    pub fn rule(&self) -> &'static str {
+    pub(super) fn rule(&self) -> &'static str {
         match self {
             Self::Prepend(_) => "Avro data has no field names, so the position of a field depends on the version.",
             Self::RemoveCurrency => "A field that the writer lacks gets its default only from the reader's schema.",
@@ -76,7 +76,7 @@ pub(super) struct Schema {
 }
 
 impl Schema {
-    pub fn with(mut self, change: &Change) -> Self {
+    pub(super) fn with(mut self, change: &Change) -> Self {
         match change {
             Change::Prepend(fields) => self.prepended.clone_from(fields),
             Change::RemoveCurrency => self.lacks_currency = true,
@@ -85,7 +85,7 @@ impl Schema {
         self
     }
 
-    pub fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         let prepended = self.prepended.iter().map(|(name, kind)| match kind {
             Type::String => json!({ "name": name, "type": "string", "default": "" }),
             Type::OptionalString => json!({ "name": name, "type": ["null", "string"], "default": null }),
@@ -102,7 +102,7 @@ impl Schema {
     }
 
     /// Generates the order `name`. Returns its value under the schema ID `id`, and the text that a consumer must post.
-    pub fn generate(&self, id: i32, name: &str, rng: &mut fastrand::Rng) -> (Bytes, String) {
+    pub(super) fn generate(&self, id: i32, name: &str, rng: &mut fastrand::Rng) -> (Bytes, String) {
         let mut value = Writer::new();
         value.i8(0);
         value.i32(id);

@@ -33,7 +33,7 @@ pub(super) const MAX_BATCH_BYTES: usize = 64 << 20;
 pub(super) struct TopicNames(pub BTreeMap<Uuid, String>);
 
 impl TopicNames {
-    pub fn of(&self, name: &str, id: Uuid) -> String {
+    pub(super) fn of(&self, name: &str, id: Uuid) -> String {
         self.0.get(&id).filter(|_| name.is_empty()).map_or(name, String::as_str).into()
     }
 }
@@ -112,20 +112,20 @@ pub(super) struct Member {
 }
 
 impl Request {
-    pub fn writes(&self) -> &[Write] {
+    pub(crate) fn writes(&self) -> &[Write] {
         if let Call::Produce { writes, .. } = &self.call { writes } else { &[] }
     }
 
-    pub fn writes_to(&self, topic: &str) -> bool {
+    pub(crate) fn writes_to(&self, topic: &str) -> bool {
         self.writes().iter().any(|write| write.partition.0 == topic)
     }
 
-    pub fn acks(&self) -> Option<i16> {
+    pub(super) fn acks(&self) -> Option<i16> {
         if let Call::Produce { acks, .. } = self.call { Some(acks) } else { None }
     }
 
     /// Returns the transactional ID, if the request belongs to a transaction.
-    pub fn transaction(&self) -> Option<&String> {
+    pub(crate) fn transaction(&self) -> Option<&String> {
         match &self.call {
             Call::Produce { transactional_id, .. } | Call::Commit { transactional_id, .. } => transactional_id.as_ref(),
             Call::AddToTransaction { transactional_id } | Call::EndTransaction { transactional_id, .. } => {
@@ -135,7 +135,7 @@ impl Request {
         }
     }
 
-    pub fn api(&self) -> &'static str {
+    pub(crate) fn api(&self) -> &'static str {
         self.head.api_key.name()
     }
 }

@@ -54,7 +54,7 @@ pub(super) fn lines(body: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 impl State {
-    pub fn receive_post(&mut self, id: u64, run: usize, body: Bytes, idempotency_key: Option<String>) {
+    pub(crate) fn receive_post(&mut self, id: u64, run: usize, body: Bytes, idempotency_key: Option<String>) {
         if self.programs.runs[run].is_killed || !self.challenge.has_endpoint() {
             return self.outputs.push(Output::Reply { id, status: 404 });
         }
@@ -95,22 +95,22 @@ impl State {
     }
 
     /// Drops the unfinished POSTs of a run that has ended. They are not recorded.
-    pub fn drop_posts(&mut self, run: usize) {
+    pub(crate) fn drop_posts(&mut self, run: usize) {
         for post in self.endpoint.pending.extract_if(.., |post| post.run == run) {
             self.outputs.push(Output::Reply { id: post.id, status: 503 });
         }
     }
 
-    pub fn is_held(&self, post: &Post) -> bool {
+    pub(crate) fn is_held(&self, post: &Post) -> bool {
         self.endpoint.hold.as_ref().is_some_and(|hold| hold(post))
     }
 
-    pub fn held_post(&self) -> Option<Post> {
+    pub(crate) fn held_post(&self) -> Option<Post> {
         self.endpoint.pending.iter().find(|post| self.is_held(post)).cloned()
     }
 
     /// Responds to a held POST with `status`, without recording it.
-    pub fn fail_post(&mut self, post: &Post, status: u16) {
+    pub(crate) fn fail_post(&mut self, post: &Post, status: u16) {
         self.endpoint.pending.retain(|it| it.id != post.id);
         self.outputs.push(Output::Reply { id: post.id, status });
         // A program that tries again has not stalled.
@@ -125,12 +125,12 @@ impl State {
     }
 
     /// Records a held POST, and never responds to it.
-    pub fn perform_without_response(&mut self, post: &Post) {
+    pub(crate) fn perform_without_response(&mut self, post: &Post) {
         self.endpoint.pending.retain(|it| it.id != post.id);
         self.perform(post.clone());
     }
 
-    pub fn complete_posts(&mut self) -> bool {
+    pub(crate) fn complete_posts(&mut self) -> bool {
         let mut has_moved = false;
         for post in std::mem::take(&mut self.endpoint.pending) {
             if self.is_held(&post) || !self.is_past(post.due) {

@@ -21,7 +21,7 @@ const ENDS: &[EventKind] = &[Killed, Exited, Paused, Terminated];
 
 impl State {
     /// Builds a violation from candidate events, the most telling first.
-    pub fn violation(
+    pub(super) fn violation(
         &self,
         kind: ViolationKind,
         summary: String,
@@ -109,19 +109,19 @@ impl State {
     }
 
     /// Whether the challenge is to write an output for each input, which needs transactions.
-    pub fn has_transactions(&self) -> bool {
+    pub(crate) fn has_transactions(&self) -> bool {
         !self.challenge.output.prefix.is_empty()
     }
 
     /// Returns an earlier record of the same key that first arrived after `record`.
-    pub fn overtaken(&self, record: usize) -> Option<usize> {
+    pub(crate) fn overtaken(&self, record: usize) -> Option<usize> {
         let position = |record: usize| self.arrivals.iter().position(|it| it.record == record);
         let is_same_key = |other: &usize| self.records[*other].key == self.records[record].key;
         (0..record).rev().filter(is_same_key).find(|other| position(*other) > position(record))
     }
 
     /// Explains a violation of a whole run, such as a crash loop, by the last things that happened to it.
-    pub fn about_run(&self, kind: ViolationKind, summary: String, run: usize) -> Violation {
+    pub(crate) fn about_run(&self, kind: ViolationKind, summary: String, run: usize) -> Violation {
         let fault = self.last(0..self.events.len(), &[Fault], |_| true);
         let known = &self.programs.runs[run];
         let lane = self.lane(run);
@@ -151,7 +151,7 @@ impl State {
     }
 
     /// Explains a wrong row in the table that `run` posted in `post`.
-    pub fn about_table(
+    pub(crate) fn about_table(
         &self,
         kind: ViolationKind,
         summary: String,
@@ -184,7 +184,7 @@ impl State {
         self.event_notes.keys().copied().find(|event| is_own(&self.events[*event]))
     }
 
-    pub fn about_records(&self, kind: ViolationKind, summary: String, records: Vec<usize>) -> Violation {
+    pub(crate) fn about_records(&self, kind: ViolationKind, summary: String, records: Vec<usize>) -> Violation {
         if let Some(violation) = self.about_decoding(kind, &summary, &records) {
             return violation;
         }
@@ -229,7 +229,7 @@ impl State {
     }
 
     /// Returns the last event of `run` before the final stop, and the one before that. They show where it stalled.
-    pub fn last_events(&self, run: usize) -> [Option<usize>; 2] {
+    pub(crate) fn last_events(&self, run: usize) -> [Option<usize>; 2] {
         let lane = self.lane(run);
         let since = self.programs.runs[run].started.unwrap_or_default()..self.final_stop();
         let mut own = since.rev().filter(|it| self.events[*it].lane == lane || self.events[*it].to == Some(lane));

@@ -58,7 +58,7 @@ fn poison(index: usize, name: &str) -> Option<Bytes> {
 
 impl State {
     /// Adds `number` records to the round. Consecutive ones go to different partitions, so that a few cover them all.
-    pub fn generate(&mut self, number: usize, role: Role) -> Vec<usize> {
+    pub(super) fn generate(&mut self, number: usize, role: Role) -> Vec<usize> {
         let format = self.challenge.input.format;
         let partitions = self.challenge.input.partitions as usize;
         let noun = if format == Format::Price { "product" } else { "customer" };
@@ -91,13 +91,13 @@ impl State {
     }
 
     /// Returns the records as lines `KEY VALUE`, for a producer's standard input.
-    pub fn as_lines(&self) -> Bytes {
+    pub(crate) fn as_lines(&self) -> Bytes {
         let lines =
             self.records.iter().map(|it| [&it.key[..], b" ", it.value.as_deref().unwrap_or_default(), b"\n"].concat());
         lines.flatten().collect()
     }
 
-    pub fn place(&mut self, record: usize, at: Place) {
+    pub(super) fn place(&mut self, record: usize, at: Place) {
         self.by_place.entry(at.partition()).or_default().insert(at.offset, record);
         self.records[record].places.push(at);
     }
@@ -118,16 +118,16 @@ impl State {
 
 impl Lab {
     /// Generates `number` valid records, and writes them to the input topic.
-    pub async fn feed(&self, number: usize) -> Result<Vec<usize>, String> {
+    pub(super) async fn feed(&self, number: usize) -> Result<Vec<usize>, String> {
         let records = self.state().generate(number, Role::Valid);
         self.write(&records).await.map(|()| records)
     }
 
-    pub async fn write(&self, records: &[usize]) -> Result<(), String> {
+    pub(super) async fn write(&self, records: &[usize]) -> Result<(), String> {
         self.write_as(records, Writing::Plain).await
     }
 
-    pub async fn write_as(&self, records: &[usize], writing: Writing) -> Result<(), String> {
+    pub(crate) async fn write_as(&self, records: &[usize], writing: Writing) -> Result<(), String> {
         if writing.is_transactional() {
             return self.write_transaction(records, writing).await;
         }

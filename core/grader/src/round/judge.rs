@@ -21,7 +21,7 @@ const SINK: Sink = Sink::Processed(0);
 pub(super) struct Findings(Vec<(ViolationKind, Vec<usize>)>);
 
 impl Findings {
-    pub fn add(&mut self, kind: ViolationKind, record: usize) {
+    pub(super) fn add(&mut self, kind: ViolationKind, record: usize) {
         match self.0.iter_mut().find(|(known, _)| *known == kind) {
             Some((_, records)) if records.contains(&record) => {}
             Some((_, records)) => records.push(record),
@@ -30,7 +30,7 @@ impl Findings {
     }
 
     /// Returns the findings in the order in which they are reported.
-    pub fn into_sorted(mut self) -> Vec<(ViolationKind, Vec<usize>)> {
+    pub(crate) fn into_sorted(mut self) -> Vec<(ViolationKind, Vec<usize>)> {
         let rank = |kind: ViolationKind| match kind {
             // A wrong value is also a missing right one, so it comes first.
             ViolationKind::Misread => 0,
@@ -46,7 +46,7 @@ impl Findings {
 
 impl State {
     /// Ends the round. `failure` is why the grader itself could not go on.
-    pub fn finish(&mut self, failure: Option<String>) {
+    pub(super) fn finish(&mut self, failure: Option<String>) {
         let mut violations = std::mem::take(&mut self.violations);
         if failure.is_none() && !self.programs.is_broken {
             let found = self.check_records();
@@ -116,7 +116,7 @@ impl State {
     }
 
     /// Applies the history checker to records that should each have arrived once.
-    pub fn anomalies(
+    pub(super) fn anomalies(
         &self,
         expected: impl Iterator<Item = usize>,
         arrived: impl Iterator<Item = usize>,

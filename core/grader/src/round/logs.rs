@@ -63,7 +63,7 @@ impl Log {
 
 impl Lab {
     /// Reads `topics` up to their high watermarks, and returns the records that have become visible.
-    pub async fn read(&self, topics: &[String]) -> Result<Vec<(Place, Record)>, String> {
+    pub(super) async fn read(&self, topics: &[String]) -> Result<Vec<(Place, Record)>, String> {
         let attempt = async || {
             for (partition, leader) in self.leaders(topics).await? {
                 while self.read_more(&partition, leader).await? {}
@@ -127,7 +127,7 @@ impl Lab {
     }
 
     /// Reads what is new in a challenge's output topic.
-    pub async fn read_output(&self) -> Result<(), String> {
+    pub(super) async fn read_output(&self) -> Result<(), String> {
         let topics = Vec::from_iter(self.state().challenge.output.topic.clone());
         for (at, record) in self.read(&topics).await? {
             self.state().receive_record(at, &record);
@@ -136,7 +136,7 @@ impl Lab {
     }
 
     /// Keeps reading the output topic, soon after each write of the program.
-    pub async fn follow_output(self) {
+    pub(crate) async fn follow_output(self) {
         loop {
             self.wait(|state| std::mem::take(&mut state.observed.has_new_output).then_some(())).await;
             // A transaction's markers are written after its commit is acknowledged.
@@ -154,7 +154,7 @@ impl Lab {
 
 impl State {
     /// Returns the input records whose output is `record`. Only `chaos` lets an output stand for several.
-    pub fn sources_of(&self, record: &Record) -> Vec<usize> {
+    pub(crate) fn sources_of(&self, record: &Record) -> Vec<usize> {
         match &self.traffic {
             Some(traffic) => traffic.sources_of(record),
             None => Vec::from_iter(self.source_of(record)),
@@ -187,7 +187,7 @@ impl State {
     }
 
     /// Returns the event in which the program wrote the record at `place`.
-    pub fn append_of(&self, place: &Place) -> Option<usize> {
+    pub(crate) fn append_of(&self, place: &Place) -> Option<usize> {
         let offset = |event: &Event| {
             let at = event.at.as_ref().filter(|at| event.kind == EventKind::Produced && at.is_beside(place));
             at.map(|at| at.offset).filter(|offset| *offset <= place.offset)

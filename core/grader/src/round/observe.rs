@@ -87,14 +87,14 @@ fn parse<R: Api>(request: &Request, frame: &Bytes) -> Option<R::Response> {
 }
 
 impl Observed {
-    pub fn learn_topics(&mut self, metadata: &MetadataResponse) {
+    pub(crate) fn learn_topics(&mut self, metadata: &MetadataResponse) {
         let named = metadata.topics.iter().filter(|topic| !topic.topic_id.is_zero());
         self.topics.0.extend(named.filter_map(|topic| Some((topic.topic_id, topic.name.clone()?))));
     }
 }
 
 impl State {
-    pub fn observe_request(&mut self, request: &Request) {
+    pub(crate) fn observe_request(&mut self, request: &Request) {
         let run = request.run;
         if let Some(known) = request.transaction().and_then(|id| self.observed.transactions.get_mut(id))
             && known.run == run
@@ -131,7 +131,7 @@ impl State {
     }
 
     /// Returns whether the broker performed the request, or a part of it.
-    pub fn observe_response(&mut self, request: &Request, frame: &Bytes) -> bool {
+    pub(crate) fn observe_response(&mut self, request: &Request, frame: &Bytes) -> bool {
         let is_performed = self.outcome(request, frame).unwrap_or(false);
         if is_performed {
             self.observed.succeeded_at.insert(request.head.api_key, self.now);
@@ -200,7 +200,7 @@ impl State {
     }
 
     /// Notes that the connection of `request` closed. `was_seen` says that the broker's response had reached the relay.
-    pub fn observe_loss(&mut self, request: &Request, was_seen: bool) {
+    pub(crate) fn observe_loss(&mut self, request: &Request, was_seen: bool) {
         let records = self.records_in(request.writes());
         let events = self.events.len();
         if let Some(traffic) = &mut self.traffic {
@@ -220,7 +220,7 @@ impl State {
     }
 
     /// Returns the input records whose output is in a Produce request.
-    pub fn records_in(&self, writes: &[Write]) -> Vec<usize> {
+    pub(crate) fn records_in(&self, writes: &[Write]) -> Vec<usize> {
         let records = writes.iter().flat_map(|write| &write.records);
         records.flat_map(|record| self.sources_of(record)).collect()
     }
@@ -275,7 +275,7 @@ impl State {
     }
 
     /// Returns the event that gave `run` the first of `records`: a fetch, or else its start.
-    pub fn origin(&self, run: usize, records: &[usize]) -> Option<usize> {
+    pub(super) fn origin(&self, run: usize, records: &[usize]) -> Option<usize> {
         let lane = self.lane(run);
         let has_it = |event: &Event| {
             event.kind == EventKind::Fetched && event.to == Some(lane) && event.records.contains(&records[0])
@@ -429,7 +429,7 @@ impl State {
     }
 
     /// Logs that Kafka aborted the open transaction of `id`, if there is one, because of `reason`.
-    pub fn abort_transaction(&mut self, id: &str, reason: &str) {
+    pub(crate) fn abort_transaction(&mut self, id: &str, reason: &str) {
         let Some(open) = self.observed.transactions.remove(id).filter(|it| it.open_since.is_some()) else { return };
         let text = format!("{reason}, so Kafka aborted the open transaction of {}.", excerpt(id.as_bytes()));
         let cause = self.programs.runs[open.run].ended;

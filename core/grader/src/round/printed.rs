@@ -33,7 +33,7 @@ struct Line {
 }
 
 impl Printed {
-    pub fn push(&mut self, at_ms: u64, run: usize, text: &[u8]) {
+    pub(super) fn push(&mut self, at_ms: u64, run: usize, text: &[u8]) {
         let mut pieces: Vec<&[u8]> =
             text.split_inclusive(|byte| *byte == b'\n').rev().take(MAX_LINES_AT_ONCE).collect();
         pieces.reverse();
@@ -76,14 +76,14 @@ impl Printed {
         self.kept_bytes += kept;
     }
 
-    pub fn last_lines(&self) -> String {
+    pub(crate) fn last_lines(&self) -> String {
         let first = self.lines.len().saturating_sub(REPORTED_LINES);
         let lines: Vec<_> = self.lines.range(first..).map(|line| String::from_utf8_lossy(&line.bytes)).collect();
         lines.join("\n").trim_end().into()
     }
 
     /// Returns the lines from just before `at_ms` on, each after its time. It is empty if they are no longer kept.
-    pub fn around(&self, at_ms: u64) -> String {
+    pub(super) fn around(&self, at_ms: u64) -> String {
         let before = self.lines.partition_point(|line| line.at_ms < at_ms);
         if before == 0 && self.has_dropped {
             return String::new();

@@ -61,12 +61,12 @@ pub(super) struct Run {
 
 impl Programs {
     /// Returns the latest run of each instance.
-    pub fn current(&self) -> Vec<usize> {
+    pub(super) fn current(&self) -> Vec<usize> {
         (0..self.runs.len()).filter(|run| self.run_of(self.runs[*run].instance) == *run).collect()
     }
 
     /// Returns the latest run of `instance`.
-    pub fn run_of(&self, instance: u32) -> usize {
+    pub(crate) fn run_of(&self, instance: u32) -> usize {
         self.runs.iter().rposition(|run| run.instance == instance).expect("the instance was started")
     }
 }
@@ -82,20 +82,20 @@ impl Exit {
 }
 
 impl State {
-    pub fn lane(&self, run: usize) -> Lane {
+    pub(super) fn lane(&self, run: usize) -> Lane {
         Lane::Instance(self.programs.runs[run].instance)
     }
 
     /// Returns the subject of a sentence about `run`, such as "Instance 1".
-    pub fn instance(&self, run: usize) -> String {
+    pub(crate) fn instance(&self, run: usize) -> String {
         format!("Instance {}", self.programs.runs[run].instance)
     }
 
-    pub fn has_exited(&self, run: usize) -> bool {
+    pub(super) fn has_exited(&self, run: usize) -> bool {
         self.programs.runs[run].exit.is_some()
     }
 
-    pub fn receive_output(&mut self, run: usize, text: &[u8]) {
+    pub(crate) fn receive_output(&mut self, run: usize, text: &[u8]) {
         self.programs.printed.push(self.now, run, text);
         self.programs.runs[run].printed += text.len();
         if self.programs.runs[run].printed > MAX_OUTPUT_BYTES {
@@ -104,7 +104,7 @@ impl State {
         }
     }
 
-    pub fn receive_exit(&mut self, run: usize, exit: Exit) {
+    pub(crate) fn receive_exit(&mut self, run: usize, exit: Exit) {
         self.programs.runs[run].exit = Some(exit);
         self.drop_posts(run);
         if !self.programs.runs[run].is_killed {
@@ -135,7 +135,7 @@ impl State {
     }
 
     /// Sends `signal` to a run, because of the event `cause`.
-    pub fn signal(&mut self, run: usize, signal: Signal, cause: Option<usize>) -> Option<usize> {
+    pub(super) fn signal(&mut self, run: usize, signal: Signal, cause: Option<usize>) -> Option<usize> {
         let (kind, label, what) = match signal {
             Signal::Kill => (EventKind::Killed, "Killed (SIGKILL)", "was killed"),
             Signal::Terminate => (EventKind::Terminated, "SIGTERM", "was asked to stop with SIGTERM"),
@@ -158,7 +158,7 @@ impl State {
     }
 
     /// Kills a run unless it has exited or was killed, and drops what it has sent.
-    pub fn kill(&mut self, run: usize, cause: Option<usize>) {
+    pub(super) fn kill(&mut self, run: usize, cause: Option<usize>) {
         if !self.has_exited(run) && !self.programs.runs[run].is_killed {
             self.signal(run, Signal::Kill, cause);
         }
@@ -168,7 +168,7 @@ impl State {
 
 impl Lab {
     /// Starts `instance`, and returns its run. Unless it reads its input from `stdin`, it is restarted when it exits.
-    pub fn start(&self, instance: u32, stdin: Bytes) -> usize {
+    pub(super) fn start(&self, instance: u32, stdin: Bytes) -> usize {
         let mut state = self.state();
         let run = state.programs.runs.len();
         let now = state.now;
@@ -209,7 +209,7 @@ impl Lab {
     }
 
     /// Kills a run unless it has exited, and waits until Kafka no longer expects anything from it.
-    pub async fn kill(&self, run: usize, cause: Option<usize>) {
+    pub(super) async fn kill(&self, run: usize, cause: Option<usize>) {
         self.state().programs.runs[run].restarts = false;
         self.state().kill(run, cause);
         self.until(GRACE_MS, |state| state.has_exited(run) && !state.is_writing(run)).await;
@@ -217,7 +217,7 @@ impl Lab {
     }
 
     /// Starts the instance of `run` again, unless that has happened because it exited by itself.
-    pub fn restart(&self, run: usize) {
+    pub(super) fn restart(&self, run: usize) {
         let instance = self.state().programs.runs[run].instance;
         if self.state().programs.run_of(instance) == run && !self.state().programs.is_broken {
             self.start(instance, Bytes::new());
@@ -225,7 +225,7 @@ impl Lab {
     }
 
     /// Sends every instance SIGTERM, and kills those that do not exit in time. Returns their runs.
-    pub async fn stop_all(&self) -> Vec<usize> {
+    pub(super) async fn stop_all(&self) -> Vec<usize> {
         let runs = self.state().programs.current();
         for &run in &runs {
             let mut state = self.state();
@@ -244,7 +244,7 @@ impl Lab {
     }
 
     /// Sends SIGTERM, and returns whether the run exited in time.
-    pub async fn terminate(&self, run: usize) -> bool {
+    pub(super) async fn terminate(&self, run: usize) -> bool {
         self.state().signal(run, Signal::Terminate, None);
         let has_exited = self.until(GRACE_MS, |state| state.has_exited(run)).await;
         // Its last requests may still be on their way.

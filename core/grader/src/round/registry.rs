@@ -56,7 +56,7 @@ enum Found {
 
 impl Lab {
     /// Registers the next version of the input's schema, which is the first if there is no `change`. Returns its index.
-    pub async fn register(&self, change: Option<Change>) -> Result<usize, String> {
+    pub(super) async fn register(&self, change: Option<Change>) -> Result<usize, String> {
         // As in any shared registry, other subjects take IDs too, so an ID does not follow from a version number.
         let others = self.state().rng.u32(u32::from(change.is_none())..4);
         for _ in 0..others {
@@ -89,7 +89,7 @@ impl Lab {
     }
 
     /// Writes one order to every partition for each of `versions`, which are indexes.
-    pub async fn feed_orders(&self, versions: &[usize]) -> Result<(), String> {
+    pub(crate) async fn feed_orders(&self, versions: &[usize]) -> Result<(), String> {
         let records = self.state().generate_orders(versions);
         self.write(&records).await
     }
@@ -117,7 +117,7 @@ impl State {
         records
     }
 
-    pub fn receive_lookup(&mut self, run: usize, method: &str, path: &str, status: u16) {
+    pub(crate) fn receive_lookup(&mut self, run: usize, method: &str, path: &str, status: u16) {
         if self.programs.runs[run].is_killed {
             return;
         }
@@ -161,16 +161,16 @@ impl State {
     }
 
     /// Returns the run of each request that failed in an outage.
-    pub fn failed_lookups(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn failed_lookups(&self) -> impl Iterator<Item = usize> {
         self.registry.lookups.iter().filter(|it| it.found == Found::Unavailable).map(|it| it.run)
     }
 
-    pub fn has_schema_changed(&self) -> bool {
+    pub(crate) fn has_schema_changed(&self) -> bool {
         self.registry.versions.len() > 1
     }
 
     /// Returns the record that most probably stopped `run`, among those that it fetched and would have posted next.
-    pub fn undecoded(&self, run: usize) -> Option<usize> {
+    pub(crate) fn undecoded(&self, run: usize) -> Option<usize> {
         let known = self.programs.runs.get(run).filter(|_| self.has_schema_changed())?;
         let is_posted = |record: usize| self.arrivals.iter().any(|it| it.record == record && it.event > known.started);
         let next = known.positions.iter().filter_map(|(partition, position)| {
@@ -187,7 +187,7 @@ impl State {
 
     /// Explains a violation by the schema of its first record. `run` fetched that record, and `symptoms` are the events
     /// that show the violation. Returns `None` if the record is not Avro.
-    pub fn about_schema(
+    pub(crate) fn about_schema(
         &self,
         kind: ViolationKind,
         summary: &str,

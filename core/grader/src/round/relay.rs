@@ -46,13 +46,13 @@ struct Conn {
 }
 
 impl Relay {
-    pub fn new_own_conn(&mut self) -> u32 {
+    pub(crate) fn new_own_conn(&mut self) -> u32 {
         self.own_conns += 1;
         self.own.insert(FIRST_OWN_CONN + self.own_conns, None);
         FIRST_OWN_CONN + self.own_conns
     }
 
-    pub fn assert_invariants(&self) {
+    pub(crate) fn assert_invariants(&self) {
         for conn in self.conns.values().filter(|conn| conn.is_held) {
             assert!(!conn.queue.is_empty(), "a held request is the first in its queue");
             assert!(conn.in_flight.is_none(), "a connection has one request at a time, held or in flight");
@@ -62,7 +62,7 @@ impl Relay {
 }
 
 impl State {
-    pub fn accept(&mut self, conn: u32, run: usize, broker: NodeId) {
+    pub(super) fn accept(&mut self, conn: u32, run: usize, broker: NodeId) {
         if self.programs.runs[run].is_killed {
             return self.outputs.push(Output::Close { conn });
         }
@@ -77,7 +77,7 @@ impl State {
         self.relay.conns.insert(conn, new);
     }
 
-    pub fn receive_request(&mut self, conn: u32, frame: Bytes) {
+    pub(crate) fn receive_request(&mut self, conn: u32, frame: Bytes) {
         let Some(known) = self.relay.conns.get_mut(&conn) else { return };
         let Some((head, body)) = parse_request(&frame).ok().filter(|_| known.queue.len() < MAX_QUEUED) else {
             return self.close(conn);
@@ -91,11 +91,11 @@ impl State {
     }
 
     /// Notes that the program closed a connection. The broker still gets what the program sent before.
-    pub fn disconnect(&mut self, conn: u32) {
+    pub(super) fn disconnect(&mut self, conn: u32) {
         self.relay.conns.entry(conn).and_modify(|conn| conn.has_client = false);
     }
 
-    pub fn receive_response(&mut self, conn: u32, frame: Bytes) {
+    pub(crate) fn receive_response(&mut self, conn: u32, frame: Bytes) {
         if let Some(response) = self.relay.own.get_mut(&conn) {
             *response = Some(frame);
         } else if let Some(request) = self.relay.conns.get_mut(&conn).and_then(|conn| conn.in_flight.take()) {
@@ -118,7 +118,7 @@ impl State {
     }
 
     /// Closes both sides of a connection, and drops its queued requests.
-    pub fn close(&mut self, conn: u32) {
+    pub(super) fn close(&mut self, conn: u32) {
         self.relay.idle.retain(|(_, idle)| *idle != conn);
         let closed = self.relay.conns.remove(&conn);
         if closed.is_some() || self.relay.own.remove(&conn).is_some() {
@@ -130,7 +130,7 @@ impl State {
     }
 
     /// Drops the requests of `run` that no broker has received.
-    pub fn drop_requests(&mut self, run: usize) {
+    pub(crate) fn drop_requests(&mut self, run: usize) {
         for conn in self.relay.conns.values_mut().filter(|conn| conn.run == run) {
             conn.queue.clear();
             conn.is_held = false;
@@ -144,14 +144,14 @@ impl State {
     }
 
     /// Whether a broker has yet to respond to a Produce request or an offset commit of `run`.
-    pub fn is_writing(&self, run: usize) -> bool {
+    pub(crate) fn is_writing(&self, run: usize) -> bool {
         let is_write =
             |it: &Request| matches!(it.call, Call::Produce { .. } | Call::Commit { .. } | Call::EndTransaction { .. });
         let mut conns = self.relay.conns.values().filter(|conn| conn.run == run);
         conns.any(|conn| conn.in_flight.iter().chain(&conn.queue).any(is_write))
     }
 
-    pub fn forward_requests(&mut self) -> bool {
+    pub(crate) fn forward_requests(&mut self) -> bool {
         let mut has_moved = false;
         for id in self.relay.conns.keys().copied().collect::<Vec<_>>() {
             loop {
@@ -178,7 +178,7 @@ impl State {
 
     /// Forwards the next request of a connection, even if it is held. If `keeps_response`, the program gets no response
     /// until [`Self::deliver`].
-    pub fn forward(&mut self, id: u32, keeps_response: bool) {
+    pub(super) fn forward(&mut self, id: u32, keeps_response: bool) {
         let Some(conn) = self.relay.conns.get_mut(&id) else { return };
         let Some(request) = conn.queue.pop_front() else { return };
         self.outputs.push(Output::Forward { conn: id, broker: conn.broker, frame: request.frame.clone() });
@@ -189,14 +189,14 @@ impl State {
     }
 
     /// Replaces the frame of a held request.
-    pub fn rewrite(&mut self, conn: u32, frame: Bytes) {
+    pub(super) fn rewrite(&mut self, conn: u32, frame: Bytes) {
         if let Some(request) = self.relay.conns.get_mut(&conn).and_then(|conn| conn.queue.front_mut()) {
             request.frame = frame;
         }
     }
 
     /// Responds to a held request with `error`, without forwarding it.
-    pub fn reject(&mut self, id: u32, error: ErrorCode) {
+    pub(crate) fn reject(&mut self, id: u32, error: ErrorCode) {
         let Some(conn) = self.relay.conns.get_mut(&id) else { return };
         let Some(request) = conn.queue.pop_front() else { return };
         conn.is_held = false;
@@ -211,7 +211,7 @@ impl State {
     }
 
     /// Returns whether the broker performed the request whose response is kept, or `None` if it has not responded.
-    pub fn kept(&self, conn: u32) -> Option<bool> {
+    pub(super) fn kept(&self, conn: u32) -> Option<bool> {
         self.relay
             .conns
             .get(&conn)
@@ -219,7 +219,7 @@ impl State {
     }
 
     /// Sends the program a kept response, now or when it comes.
-    pub fn deliver(&mut self, id: u32) {
+    pub(super) fn deliver(&mut self, id: u32) {
         let Some(conn) = self.relay.conns.get_mut(&id) else { return };
         conn.keeps_response = false;
         if let Some((frame, _)) = conn.kept.take()
@@ -230,27 +230,27 @@ impl State {
     }
 
     /// Holds each further request that `selects` selects, and the requests behind it on its connection.
-    pub fn hold(&mut self, selects: impl Fn(&Self, &Request) -> bool + 'static) {
+    pub(super) fn hold(&mut self, selects: impl Fn(&Self, &Request) -> bool + 'static) {
         self.relay.hold = Some(Rc::new(selects));
     }
 
     /// Stops holding requests.
-    pub fn release(&mut self) {
+    pub(super) fn release(&mut self) {
         self.relay.hold = None;
         self.relay.conns.values_mut().for_each(|conn| conn.is_held = false);
     }
 
-    pub fn held(&self) -> Option<Request> {
+    pub(super) fn held(&self) -> Option<Request> {
         self.relay.conns.values().find(|conn| conn.is_held).and_then(|conn| conn.queue.front().cloned())
     }
 
     /// Stops selecting requests, but keeps holding that of `conn`.
-    pub fn release_others(&mut self, conn: u32) {
+    pub(crate) fn release_others(&mut self, conn: u32) {
         self.relay.hold = None;
         self.relay.conns.iter_mut().for_each(|(id, it)| it.is_held &= *id == conn);
     }
 
-    pub fn broker_of(&self, conn: u32) -> Option<NodeId> {
+    pub(crate) fn broker_of(&self, conn: u32) -> Option<NodeId> {
         self.relay.conns.get(&conn).map(|conn| conn.broker)
     }
 }

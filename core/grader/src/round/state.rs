@@ -53,11 +53,11 @@ pub(super) enum Role {
 }
 
 impl Record {
-    pub fn is_invalid(&self) -> bool {
+    pub(crate) fn is_invalid(&self) -> bool {
         self.role == Role::Invalid
     }
 
-    pub fn is_expected(&self) -> bool {
+    pub(crate) fn is_expected(&self) -> bool {
         matches!(self.role, Role::Valid | Role::Invalid)
     }
 }
@@ -126,7 +126,7 @@ pub(super) struct State {
 }
 
 impl State {
-    pub fn new(challenge: Challenge, round: Round, seed: u64, wall_ms: i64) -> Self {
+    pub(super) fn new(challenge: Challenge, round: Round, seed: u64, wall_ms: i64) -> Self {
         Self {
             cluster: Cluster::of(&challenge),
             // A round is the same whether it runs alone or after others.
@@ -164,7 +164,7 @@ impl State {
         }
     }
 
-    pub fn receive(&mut self, now: u64, input: Input) {
+    pub(super) fn receive(&mut self, now: u64, input: Input) {
         self.now = self.now.max(now);
         match input {
             Input::Wake => {}
@@ -185,14 +185,14 @@ impl State {
     }
 
     /// Forwards the requests and completes the POSTs that are not held. Returns whether there were any.
-    pub fn pump(&mut self) -> bool {
+    pub(crate) fn pump(&mut self) -> bool {
         let has_forwarded = self.forward_requests();
         let has_completed = self.complete_posts();
         has_forwarded || has_completed
     }
 
     /// Whether `time` has come. If it has not, the driver will wake the grader then.
-    pub fn is_past(&mut self, time: u64) -> bool {
+    pub(crate) fn is_past(&mut self, time: u64) -> bool {
         if time > self.now {
             self.deadline = Some(self.deadline.map_or(time, |other| other.min(time)));
         }
@@ -200,7 +200,7 @@ impl State {
     }
 
     /// Adds an event at the current time, and returns its index.
-    pub fn log(&mut self, event: Event) -> Option<usize> {
+    pub(super) fn log(&mut self, event: Event) -> Option<usize> {
         use EventKind::{Committed, Effect, Fetched, Input, Lookup, Produced, Rejected, Transaction};
         let is_routine =
             matches!(event.kind, Input | Fetched | Produced | Committed | Transaction | Effect | Rejected | Lookup);
@@ -213,18 +213,18 @@ impl State {
         Some(self.events.len() - 1)
     }
 
-    pub fn note(&mut self, event: Option<usize>, note: impl Into<String>) {
+    pub(super) fn note(&mut self, event: Option<usize>, note: impl Into<String>) {
         if let Some(event) = event {
             self.event_notes.insert(event, note.into());
         }
     }
 
     /// Returns the index of the latest event that satisfies `matches`.
-    pub fn latest(&self, matches: impl Fn(&Event) -> bool) -> Option<usize> {
+    pub(super) fn latest(&self, matches: impl Fn(&Event) -> bool) -> Option<usize> {
         self.events.iter().rposition(matches)
     }
 
-    pub fn add_record(&mut self, name: String, key: Bytes, value: Option<Bytes>, role: Role) -> usize {
+    pub(crate) fn add_record(&mut self, name: String, key: Bytes, value: Option<Bytes>, role: Role) -> usize {
         let index = self.records.len();
         if let Some(value) = &value
             && role != Role::Foreign
@@ -236,7 +236,7 @@ impl State {
     }
 
     /// Returns the record that stands for `text`, which the program should not have sent.
-    pub fn foreign(&mut self, text: &[u8]) -> usize {
+    pub(crate) fn foreign(&mut self, text: &[u8]) -> usize {
         let name = format!("{:?}", excerpt(text));
         let known: Vec<usize> = (0..self.records.len()).filter(|it| self.records[*it].role == Role::Foreign).collect();
         assert!(known.len() <= MAX_FOREIGN + 1, "one record stands for all foreign ones beyond the limit");
@@ -247,7 +247,7 @@ impl State {
         }
     }
 
-    pub fn arrive(&mut self, arrival: Arrival) {
+    pub(crate) fn arrive(&mut self, arrival: Arrival) {
         let record = &mut self.records[arrival.record];
         if record.arrivals == 0 && record.is_expected() {
             self.progress_at = self.now;
@@ -260,12 +260,12 @@ impl State {
         }
     }
 
-    pub fn missing(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn missing(&self) -> impl Iterator<Item = usize> {
         (0..self.records.len()).filter(|it| self.records[*it].is_expected() && self.records[*it].arrivals == 0)
     }
 
     /// Names some records for a sentence: "order-7303", or "order-7303 and 4 other records".
-    pub fn names(&self, records: &[usize]) -> String {
+    pub(super) fn names(&self, records: &[usize]) -> String {
         match records {
             [] => "no record".into(),
             [one] => self.records[*one].name.clone(),
@@ -275,7 +275,7 @@ impl State {
         }
     }
 
-    pub fn progress(&self) -> String {
+    pub(super) fn progress(&self) -> String {
         let expected = self.records.iter().filter(|record| record.is_expected()).count();
         let fault = self.latest(|event| event.kind == EventKind::Fault).map(|event| &self.events[event].label);
         let done = match self.programs.runs.iter().any(|run| run.has_connected) {

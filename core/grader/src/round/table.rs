@@ -19,7 +19,7 @@ impl State {
     }
 
     /// Compares a posted table with the latest value of each key.
-    pub fn judge_table(&mut self, post: &Post, event: Option<usize>) {
+    pub(crate) fn judge_table(&mut self, post: &Post, event: Option<usize>) {
         let table = self.table();
         let mut found = Findings::default();
         let mut rows = Vec::new();

@@ -29,7 +29,7 @@ pub(super) struct Tasks(Vec<Task>);
 
 impl Tasks {
     /// Runs the tasks and the relay until all of them wait.
-    pub fn run(&mut self, lab: &Lab) {
+    pub(super) fn run(&mut self, lab: &Lab) {
         let mut context = Context::from_waker(Waker::noop());
         while lab.state().report.is_none() {
             self.0.append(&mut lab.0.spawned.borrow_mut());
@@ -48,47 +48,47 @@ impl Tasks {
 }
 
 impl Lab {
-    pub fn new(state: State) -> Self {
+    pub(super) fn new(state: State) -> Self {
         Self(Rc::new(Shared { state: RefCell::new(state), spawned: RefCell::default(), has_resumed: Cell::new(false) }))
     }
 
-    pub fn state(&self) -> RefMut<'_, State> {
+    pub(super) fn state(&self) -> RefMut<'_, State> {
         self.0.state.borrow_mut()
     }
 
     /// Reads several things at once, which two calls of [`Self::state`] in one expression cannot.
-    pub fn get<T>(&self, read: impl FnOnce(&State) -> T) -> T {
+    pub(super) fn get<T>(&self, read: impl FnOnce(&State) -> T) -> T {
         read(&self.state())
     }
 
-    pub fn now(&self) -> u64 {
+    pub(super) fn now(&self) -> u64 {
         self.state().now
     }
 
-    pub fn spawn(&self, task: impl Future<Output = ()> + 'static) {
+    pub(super) fn spawn(&self, task: impl Future<Output = ()> + 'static) {
         self.0.spawned.borrow_mut().push(Box::pin(task));
         self.0.has_resumed.set(true);
     }
 
     /// Waits until `check` returns a value. It may call [`State::is_past`] to wait for a time.
-    pub async fn wait<T>(&self, mut check: impl FnMut(&mut State) -> Option<T>) -> T {
+    pub(super) async fn wait<T>(&self, mut check: impl FnMut(&mut State) -> Option<T>) -> T {
         let value = poll_fn(|_| check(&mut self.state()).map_or(Poll::Pending, Poll::Ready)).await;
         self.0.has_resumed.set(true);
         value
     }
 
     /// Like [`Self::wait`], but returns `None` after `limit_ms`.
-    pub async fn wait_for<T>(&self, limit_ms: u64, mut check: impl FnMut(&mut State) -> Option<T>) -> Option<T> {
+    pub(super) async fn wait_for<T>(&self, limit_ms: u64, mut check: impl FnMut(&mut State) -> Option<T>) -> Option<T> {
         let end = self.now().saturating_add(limit_ms);
         self.wait(|state| check(state).map(Some).or_else(|| state.is_past(end).then_some(None))).await
     }
 
     /// Waits until `condition` holds, and returns whether it did within `limit_ms`.
-    pub async fn until(&self, limit_ms: u64, mut condition: impl FnMut(&mut State) -> bool) -> bool {
+    pub(super) async fn until(&self, limit_ms: u64, mut condition: impl FnMut(&mut State) -> bool) -> bool {
         self.wait_for(limit_ms, |state| condition(state).then_some(())).await.is_some()
     }
 
-    pub async fn sleep(&self, ms: u64) {
+    pub(super) async fn sleep(&self, ms: u64) {
         self.until(ms, |_| false).await;
     }
 }

@@ -50,15 +50,16 @@ pub(super) enum ViolationKind {
 
 impl ViolationKind {
     /// The kinds that mean that the program does not work at all.
-    pub const BROKEN: [Self; 5] = [Self::Crashed, Self::CrashLoop, Self::Flooded, Self::NoConnection, Self::Stalled];
+    pub(crate) const BROKEN: [Self; 5] =
+        [Self::Crashed, Self::CrashLoop, Self::Flooded, Self::NoConnection, Self::Stalled];
 
     /// Whether a correct program can cause it on a machine that is too busy.
-    pub fn is_time_limit(self) -> bool {
+    pub(crate) fn is_time_limit(self) -> bool {
         matches!(self, Self::Stalled | Self::NoConnection | Self::RebalanceLoop)
     }
 
     /// Returns the text of [`Violation::kind`](crate::report::Violation::kind), which is part of the report's format.
-    pub fn name(self) -> &'static str {
+    pub(super) fn name(self) -> &'static str {
         match self {
             Self::Lost => "lost",
             Self::Duplicated => "duplicated",

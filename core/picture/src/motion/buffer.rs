@@ -21,7 +21,7 @@ pub(super) struct Buffer {
 
 impl Buffer {
     /// Returns the records of the batch that `event` sends for the first time, or finishes.
-    pub fn observe(&mut self, event: &Event) -> Option<Vec<EventId>> {
+    pub(super) fn observe(&mut self, event: &Event) -> Option<Vec<EventId>> {
         match event.kind {
             EventKind::RecordBuffered { .. } => {
                 evict(&mut self.unsent, MAX_UNSENT);

@@ -56,12 +56,12 @@ struct Followed {
 
 impl RecordFollower {
     /// Drops the followed record, because something else needs the attention until the screen time `screen`.
-    pub fn rest(&mut self, screen: f64) {
+    pub(super) fn rest(&mut self, screen: f64) {
         self.record = None;
         self.rests_until = self.rests_until.max(screen + LONG_HOP_MS);
     }
 
-    pub fn observe(&mut self, event: &Event) {
+    pub(super) fn observe(&mut self, event: &Event) {
         if matches!(&event.kind, EventKind::Appended { partition, as_leader: true, .. } if is_drawn(partition)) {
             self.appended_at = event.at;
         }
@@ -77,7 +77,7 @@ impl RecordFollower {
     }
 
     /// Whether `shift` moves an offset past the followed record.
-    pub fn is_in(&self, shift: &MarkChange) -> bool {
+    pub(super) fn is_in(&self, shift: &MarkChange) -> bool {
         let record = self.record.as_ref().filter(|record| record.request.partition.as_ref() == Some(&shift.partition));
         record.and_then(|record| record.offset).is_some_and(|offset| (shift.from..shift.to).contains(&offset))
     }

@@ -229,13 +229,13 @@ pub(super) struct Journeys {
 
 impl Journeys {
     /// Whether `shift` passes the learner's latest record.
-    pub fn is_in(&self, shift: &MarkChange) -> bool {
+    pub(super) fn is_in(&self, shift: &MarkChange) -> bool {
         let journey = self.all.last().filter(|journey| journey.partition == shift.partition);
         journey.is_some_and(|journey| journey.is_before(shift.to) && !journey.is_before(shift.from))
     }
 
     /// Forgets the arrivals that were due after `time`, because a fault may keep them from happening.
-    pub fn forget_after(&mut self, time: Time) {
+    pub(crate) fn forget_after(&mut self, time: Time) {
         self.all.last_mut().into_iter().for_each(|journey| journey.stages.retain(|(_, at)| *at <= time));
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct ReadingTime {
 }
 
 impl ReadingTime {
-    pub fn observe(&mut self, event: &Event) {
+    pub(super) fn observe(&mut self, event: &Event) {
         self.may_have_news |= cause::is_relevant(&event.kind) || matches!(event.kind, EventKind::BecameLeader { .. });
     }
 }

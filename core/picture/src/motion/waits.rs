@@ -63,7 +63,7 @@ pub(super) struct Waits {
 }
 
 impl Waits {
-    pub fn is_pending(&self, now: Time) -> bool {
+    pub(super) fn is_pending(&self, now: Time) -> bool {
         self.pending.iter().any(|wait| wait.is_running && wait.until > now)
     }
 }

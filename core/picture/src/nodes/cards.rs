@@ -30,7 +30,7 @@ pub(super) fn placed(view: &ClusterView, card: Card) -> Option<Node> {
 }
 
 impl Context<'_> {
-    pub fn nodes(&self) -> Vec<Node> {
+    pub(super) fn nodes(&self) -> Vec<Node> {
         let mut nodes = Vec::new();
         match self.selection.control {
             Some(Control::Observers) => nodes.extend(self.view.active_controller().map(|node| self.controller(node))),

@@ -69,7 +69,7 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
 
 /// The broker config keys that Kafka Lab implements for a node's ID, addresses, roles and directories. The node reads
 /// these keys only at startup, so changing one at run time has no effect.
-pub const NODE_ACTED_ON: &[&str] = &[
+pub(crate) const NODE_ACTED_ON: &[&str] = &[
     "advertised.listeners",
     "authorizer.class.name",
     "broker.id",
@@ -151,7 +151,7 @@ pub fn is_acted_on_per_listener(name: &str) -> bool {
 }
 
 /// The broker config keys for which Kafka Lab implements a per-listener override, written as `listener.name.NAME.KEY`.
-pub const LISTENER_ACTED_ON: &[&str] = &["max.connection.creation.rate", "max.connections"];
+pub(crate) const LISTENER_ACTED_ON: &[&str] = &["max.connection.creation.rate", "max.connections"];
 
 pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])

@@ -12,7 +12,7 @@ use crate::config::{
     value::{items, trim},
 };
 
-pub const PROTOCOL_MAP: &str = "listener.security.protocol.map";
+pub(crate) const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 pub const CONTROLLER_NAMES: &str = "controller.listener.names";
 pub const JWKS_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 pub const TOKEN_URL: &str = "sasl.oauthbearer.token.endpoint.url";
@@ -62,12 +62,6 @@ pub fn is_store_key(key: &str) -> bool {
 pub fn controller_listener(properties: &Properties) -> String {
     let names = items(get(properties, CONTROLLER_NAMES).unwrap_or_default());
     names.first().unwrap_or(&DEFAULT_CONTROLLER_LISTENER).to_uppercase()
-}
-
-/// Returns every configured JWKS URL, with any prefix.
-pub fn jwks_urls(properties: &Properties) -> Vec<&str> {
-    let keys = properties.keys().filter(|key| key.ends_with(JWKS_URL));
-    keys.filter_map(|key| get(properties, key)).collect()
 }
 
 /// Returns the listener's `sasl.enabled.mechanisms`, and checks that none has a custom callback handler.

@@ -28,7 +28,7 @@ use crate::{
 };
 
 /// The maximum number of series that [`write_text`] writes for one metric.
-pub const MAX_SERIES: usize = 50_000;
+pub(crate) const MAX_SERIES: usize = 50_000;
 
 /// The state of one running node.
 #[derive(Clone, Copy, Debug)]

@@ -191,13 +191,6 @@ impl<T> NetworkClient<T> {
         self.encode_error.as_deref()
     }
 
-    /// Creates a request from a frame that the caller encodes. `write` receives the correlation id and returns the
-    /// frame's parts.
-    pub fn new_raw_request(&mut self, version: i16, write: impl FnOnce(i32) -> Vec<Part>) -> ClientRequest {
-        let correlation_id = self.next_correlation_id();
-        ClientRequest { correlation_id, version, parts: write(correlation_id) }
-    }
-
     pub fn send_request(&mut self, ctx: &mut Ctx<'_>, node: NodeId, request: ClientRequest, tag: T) {
         self.transmit(ctx, node, request, Some(tag), self.settings.request_timeout_ms);
     }

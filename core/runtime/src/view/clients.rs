@@ -74,7 +74,7 @@ pub(super) mod by_kind {
         applications: Vec<A>,
     }
 
-    pub fn serialize<S: Serializer>(clients: &[ClientView], serializer: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: Serializer>(clients: &[ClientView], serializer: S) -> Result<S::Ok, S::Error> {
         let mut lists = ByKind::<&ProducerView, &ConsumerView, &ApplicationView> {
             producers: Vec::new(),
             consumers: Vec::new(),
@@ -90,7 +90,7 @@ pub(super) mod by_kind {
         lists.serialize(serializer)
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<ClientView>, D::Error> {
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<ClientView>, D::Error> {
         let lists = ByKind::<ProducerView, ConsumerView, Box<ApplicationView>>::deserialize(deserializer)?;
         let producers = lists.producers.into_iter().map(ClientView::Producer);
         let consumers = lists.consumers.into_iter().map(ClientView::Consumer);

@@ -16,16 +16,16 @@ const ATTRIBUTES: [&str; 11] =
     ["type", "name", "namespace", "aliases", "fields", "symbols", "default", "size", "items", "values", "order"];
 
 /// Two schemas. Each is the texts of its references, followed by its own.
-pub type Case = [Vec<String>; 2];
+pub(super) type Case = [Vec<String>; 2];
 
 /// Returns each schema of `testdata/schemas.txt` paired with itself, and then the generated pairs.
-pub fn all() -> Vec<Case> {
+pub(super) fn all() -> Vec<Case> {
     let listed = include_str!("../../testdata/schemas.txt").lines().filter(|it| !it.is_empty() && !it.starts_with('#'));
     listed.map(|text| [vec![text.into()], vec![text.into()]]).chain((0..GENERATED).map(generate)).collect()
 }
 
 /// Returns the first line of `testdata/verdicts.txt`, whose FNV-1a hash ties the verdicts to these cases.
-pub fn header(cases: &[Case]) -> String {
+pub(super) fn header(cases: &[Case]) -> String {
     let bytes = cases.iter().flatten().flatten().flat_map(|text| text.bytes());
     let hash =
         bytes.fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3));

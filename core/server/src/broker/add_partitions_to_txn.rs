@@ -24,7 +24,7 @@ const FENCED_SINCE: i16 = 2;
 /// An AddPartitionsToTxn request whose response is delayed until the coordinator has written each of its transactions
 /// to the transaction log.
 #[derive(Clone, Debug)]
-pub struct PendingAddPartitions {
+pub(crate) struct PendingAddPartitions {
     reply: Reply,
     results: Vec<AddPartitionsToTxnResult>,
     left: usize,

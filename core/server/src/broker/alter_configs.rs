@@ -31,7 +31,7 @@ const LOGGER: i8 = 8;
 
 /// One entry per resource of an AlterConfigs or IncrementalAlterConfigs request, in request order. It holds the result
 /// if the broker handled the resource itself, or `None` if the controller must handle it.
-pub type LocalResults = Vec<Option<ResourceResult>>;
+pub(crate) type LocalResults = Vec<Option<ResourceResult>>;
 
 /// A request that waits for the check of the TLS stores that it names.
 #[derive(Clone, Debug)]

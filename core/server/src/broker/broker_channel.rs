@@ -21,7 +21,7 @@ use crate::metadata::image::MetadataImage;
 const RECONNECT_BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
-pub struct BrokerChannel<T> {
+pub(crate) struct BrokerChannel<T> {
     network: NetworkClient<Vec<T>>,
     /// The name of the listener to connect to (`inter.broker.listener.name`).
     listener: String,
@@ -34,7 +34,7 @@ pub struct BrokerChannel<T> {
 /// The outcome of a request that this broker sent to another broker or to itself. It holds the queued items from which
 /// the request was built, and the response if one arrived.
 #[derive(Clone, Debug)]
-pub struct BrokerResponse<T> {
+pub(crate) struct BrokerResponse<T> {
     /// The items that the caller queued with `BrokerChannel::enqueue` and that were batched into this request. They are
     /// returned even if the request could not be sent.
     pub items: Vec<T>,
@@ -44,14 +44,14 @@ pub struct BrokerResponse<T> {
 
 impl<T> BrokerResponse<T> {
     /// Decodes the response. Returns `None` if it is missing or malformed.
-    pub fn read<R: Request>(&self) -> Option<R::Response> {
+    pub(crate) fn read<R: Request>(&self) -> Option<R::Response> {
         let (version, frame) = self.frame.as_ref()?;
         parse_response::<R>(*version, frame).ok().map(|(_, response)| response)
     }
 }
 
 impl<T> BrokerChannel<T> {
-    pub fn new(config: &NodeConfig, name: &str) -> Self {
+    pub(crate) fn new(config: &NodeConfig, name: &str) -> Self {
         let settings = NetworkSettings {
             client_id: format!("broker-{}-{name}", config.node_id),
             reconnect_backoff_ms: RECONNECT_BACKOFF_MS,
@@ -66,20 +66,20 @@ impl<T> BrokerChannel<T> {
         Self { network, listener, waiting: SortedMap::new(), responses: Vec::new(), is_quiescent: true }
     }
 
-    pub fn enqueue(&mut self, node: NodeId, item: T) {
+    pub(crate) fn enqueue(&mut self, node: NodeId, item: T) {
         self.is_quiescent = false;
         self.waiting.entry(node).or_default().push(item);
     }
 
     /// Handles a network event, such as a received response, if the event is for one of this channel's connections.
     /// Ignores any other input.
-    pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
+    pub(crate) fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
         self.is_quiescent = false;
         self.network.handle(ctx, input);
         self.take_events();
     }
 
-    pub fn owns(&self, conn: ConnId) -> bool {
+    pub(crate) fn owns(&self, conn: ConnId) -> bool {
         self.network.owns(conn)
     }
 
@@ -107,7 +107,13 @@ impl<T> BrokerChannel<T> {
     ///
     /// If a request times out, or its broker is fenced or unknown, `take_responses` returns its items without a
     /// response.
-    pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
+    pub(crate) fn drive<R: Request>(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        version: i16,
+        write: impl Fn(&[T]) -> R,
+    ) {
         self.drive_with(ctx, image, |network, ctx, node, items| {
             network.send(ctx, node, version, &write(&items), items);
             Vec::new()
@@ -116,7 +122,7 @@ impl<T> BrokerChannel<T> {
 
     /// Like [`Self::drive`], for items that do not all fit in one request. `send` sends some of a broker's items, and
     /// returns the rest.
-    pub fn drive_with(
+    pub(crate) fn drive_with(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -148,11 +154,11 @@ impl<T> BrokerChannel<T> {
         self.is_quiescent = self.waiting.is_empty() && self.network.deadline().is_none();
     }
 
-    pub fn take_responses(&mut self) -> Vec<BrokerResponse<T>> {
+    pub(crate) fn take_responses(&mut self) -> Vec<BrokerResponse<T>> {
         std::mem::take(&mut self.responses)
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         if self.is_quiescent {
             return None;
         }

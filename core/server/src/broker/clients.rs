@@ -17,7 +17,7 @@ const SOFTWARE_CHARS: usize = 80;
 
 /// The client ID, client software and recent activity of one connection, collected from its requests for display.
 #[derive(Clone, Debug, Default)]
-pub struct Client {
+pub(super) struct Client {
     id: String,
     /// The name and version of the client software, sent since ApiVersions v3 (KIP-511).
     software: String,

@@ -22,7 +22,7 @@ use lab_runtime::{
 const BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
-pub struct ControllerChannel<P> {
+pub(crate) struct ControllerChannel<P> {
     network: NetworkClient<ControllerRequest<P>>,
     /// The controller that this channel last connected to, or -1 before the first connection.
     node: NodeId,
@@ -36,7 +36,7 @@ pub struct ControllerChannel<P> {
 
 /// A request to the controller. `purpose` is the context that the caller needs to handle the response.
 #[derive(Clone, Debug)]
-pub struct ControllerRequest<P> {
+pub(crate) struct ControllerRequest<P> {
     pub purpose: P,
     number: u64,
     request: ClientRequest,
@@ -45,7 +45,7 @@ pub struct ControllerRequest<P> {
     cause: Option<EventId>,
 }
 
-pub struct ControllerResponse<P> {
+pub(crate) struct ControllerResponse<P> {
     pub question: ControllerRequest<P>,
     version: i16,
     frame: Bytes,
@@ -53,7 +53,7 @@ pub struct ControllerResponse<P> {
 
 impl<P> ControllerResponse<P> {
     /// Decodes the response. Returns `None` if it is malformed.
-    pub fn read<R: Request>(&self) -> Option<R::Response> {
+    pub(crate) fn read<R: Request>(&self) -> Option<R::Response> {
         parse_response::<R>(self.version, &self.frame).ok().map(|(_, response)| response)
     }
 }
@@ -62,7 +62,7 @@ impl<P: Clone> ControllerChannel<P> {
     /// Creates a channel to the controller, with `name` as part of its client ID. If a request gets no response in
     /// time, the channel reconnects and resends it. The time limit is the smaller of `retry_timeout_ms` and
     /// `controller.socket.timeout.ms`.
-    pub fn new(config: &NodeConfig, name: &str, retry_timeout_ms: u64) -> Self {
+    pub(crate) fn new(config: &NodeConfig, name: &str, retry_timeout_ms: u64) -> Self {
         let settings = NetworkSettings {
             client_id: format!("broker-{}-{name}", config.node_id),
             reconnect_backoff_ms: BACKOFF_MS,
@@ -84,7 +84,7 @@ impl<P: Clone> ControllerChannel<P> {
         }
     }
 
-    pub fn send<R: Request>(&mut self, ctx: &Ctx, request: &R, purpose: P, deadline: Option<Time>) {
+    pub(crate) fn send<R: Request>(&mut self, ctx: &Ctx, request: &R, purpose: P, deadline: Option<Time>) {
         let request = self.network.new_request(assumed_version::<R>(), request);
         self.last_number += 1;
         self.enqueue(ControllerRequest {
@@ -124,11 +124,11 @@ impl<P: Clone> ControllerChannel<P> {
     }
 
     /// Whether no request is queued or in flight.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.waiting.is_empty() && self.in_flight().is_none()
     }
 
-    pub fn owns(&self, conn: ConnId) -> bool {
+    pub(crate) fn owns(&self, conn: ConnId) -> bool {
         self.network.owns(conn)
     }
 
@@ -138,7 +138,7 @@ impl<P: Clone> ControllerChannel<P> {
 
     /// Handles `input`, an event on the connection to the controller. Returns the controller's response to the pending
     /// request, if that has now arrived.
-    pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> Option<ControllerResponse<P>> {
+    pub(crate) fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> Option<ControllerResponse<P>> {
         self.network.handle(ctx, input);
         self.take_events(ctx.now.mono)
     }
@@ -165,7 +165,7 @@ impl<P: Clone> ControllerChannel<P> {
 
     /// Queues the request in `question` again, ahead of all others, and disconnects so that it is sent on a new
     /// connection. Call it after a NOT_CONTROLLER or malformed response.
-    pub fn retry(&mut self, ctx: &mut Ctx, question: ControllerRequest<P>) {
+    pub(crate) fn retry(&mut self, ctx: &mut Ctx, question: ControllerRequest<P>) {
         self.enqueue(question);
         self.disconnect(ctx);
     }
@@ -174,7 +174,7 @@ impl<P: Clone> ControllerChannel<P> {
     /// controller is known.
     ///
     /// Also drops the requests whose deadline has passed, and returns the context that the caller attached to each.
-    pub fn drive(&mut self, ctx: &mut Ctx, controller: Option<&(NodeId, Endpoint)>) -> Vec<P> {
+    pub(crate) fn drive(&mut self, ctx: &mut Ctx, controller: Option<&(NodeId, Endpoint)>) -> Vec<P> {
         let now = ctx.now.mono;
         let is_over = |q: &ControllerRequest<P>| q.deadline.is_some_and(|deadline| deadline <= now);
         self.network.expire(ctx);
@@ -204,7 +204,7 @@ impl<P: Clone> ControllerChannel<P> {
         given_up
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         let queued = self.deadlines.first().map(|(at, _)| *at);
         let in_flight = self.in_flight().and_then(|request| request.deadline);
         let is_down = !self.waiting.is_empty() && !self.network.is_connected(self.node);

@@ -48,7 +48,7 @@ pub(super) enum Purpose {
 }
 
 impl ControllerChannels {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(super) fn new(config: &NodeConfig) -> Self {
         Self {
             // Half the session timeout, so that one lost heartbeat does not expire the broker session (KAFKA-14392).
             heartbeats: ControllerChannel::new(config, "heartbeat", config.broker_session_timeout_ms / 2),

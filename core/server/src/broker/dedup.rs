@@ -6,7 +6,7 @@ use lab_common::sorted::SortedMap;
 /// Detects repeated topics and partitions in a request by numbering them in order of first appearance. A repeat gets
 /// the same number again. Partitions are numbered within their topic.
 #[derive(Debug)]
-pub struct Deduplicator<Topic> {
+pub(crate) struct Deduplicator<Topic> {
     places: SortedMap<Topic, (usize, SortedMap<i32, usize>)>,
 }
 
@@ -15,7 +15,7 @@ pub struct Deduplicator<Topic> {
 ///
 /// An index one past the end means that the caller must append a new entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Slot {
+pub(super) struct Slot {
     pub topic: usize,
     pub partition: usize,
 }
@@ -27,7 +27,7 @@ impl<Topic> Default for Deduplicator<Topic> {
 }
 
 impl<Topic: Ord> Deduplicator<Topic> {
-    pub fn place(&mut self, topic: Topic, partition: i32) -> Slot {
+    pub(crate) fn place(&mut self, topic: Topic, partition: i32) -> Slot {
         let topics = self.places.len();
         let (topic, partitions) = self.places.entry(topic).or_insert_with(|| (topics, SortedMap::new()));
         let next = partitions.len();

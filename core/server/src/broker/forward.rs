@@ -29,7 +29,7 @@ use crate::{
 
 /// A client request that is being forwarded to the controller.
 #[derive(Clone, Debug)]
-pub struct Forwarded {
+pub(crate) struct Forwarded {
     reply: Reply,
     /// The request body, kept to build an error response if forwarding fails.
     body: Bytes,

@@ -28,7 +28,7 @@ const RETRY_MS: u64 = 100;
 /// The block of producer IDs that the controller allocated to this broker, and the InitProducerId requests that are
 /// waiting for an ID.
 #[derive(Clone, Debug, Default)]
-pub struct ProducerIds {
+pub(super) struct ProducerIds {
     next: i64,
     left: i32,
     waiting: VecDeque<(Reply, Time)>,
@@ -43,7 +43,7 @@ impl ProducerIds {
     /// Takes the next producer ID from the block that the controller allocated to this broker, for use by the
     /// transaction coordinator. If the block is used up, returns `None` and schedules a request for a new block
     /// (`RPCProducerIdManager.generateProducerId`).
-    pub fn take(&mut self) -> Option<i64> {
+    pub(super) fn take(&mut self) -> Option<i64> {
         self.is_needed = self.left == 0;
         if self.is_needed {
             return None;

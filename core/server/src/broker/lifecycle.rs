@@ -27,7 +27,7 @@ const RETRY_MS: std::ops::RangeInclusive<u64> = 100..=1000;
 const SHUTDOWN_POLL_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
-pub struct Lifecycle {
+pub(crate) struct Lifecycle {
     /// The broker epoch from the clean shutdown marker, or -1 after an unclean shutdown.
     previous_broker_epoch: i64,
     /// The broker epoch, or -1 until the broker is registered.
@@ -61,7 +61,7 @@ pub struct Lifecycle {
 }
 
 impl Lifecycle {
-    pub fn new(config: &NodeConfig, previous_broker_epoch: Option<i64>, now: Time) -> Self {
+    pub(crate) fn new(config: &NodeConfig, previous_broker_epoch: Option<i64>, now: Time) -> Self {
         Self {
             previous_broker_epoch: previous_broker_epoch.unwrap_or(-1),
             broker_epoch: -1,
@@ -81,13 +81,13 @@ impl Lifecycle {
         }
     }
 
-    pub fn is_registered(&self) -> bool {
+    pub(crate) fn is_registered(&self) -> bool {
         self.broker_epoch >= 0
     }
 
     /// Returns the broker epoch for the clean shutdown marker. A broker that never registered has not changed its
     /// logs, so it passes on the epoch that it found.
-    pub fn clean_shutdown_epoch(&self) -> i64 {
+    pub(crate) fn clean_shutdown_epoch(&self) -> i64 {
         if self.is_registered() { self.broker_epoch } else { self.previous_broker_epoch }
     }
 
@@ -96,7 +96,7 @@ impl Lifecycle {
     }
 
     /// Makes the broker's next registration or heartbeat request due at `now`, instead of after the usual interval.
-    pub fn schedule_immediately(&mut self, now: Time) {
+    pub(crate) fn schedule_immediately(&mut self, now: Time) {
         self.next_at = now;
     }
 }

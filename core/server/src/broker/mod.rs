@@ -257,11 +257,6 @@ impl Broker {
     pub fn failure(&self) -> Option<&str> {
         self.replicas.fatal_error().or_else(|| self.raft.failure())
     }
-
-    /// The error from a metadata record that this broker failed to replay, if any.
-    pub fn metadata_fault(&self) -> Option<&str> {
-        self.loader.fault.as_deref()
-    }
 }
 
 impl Machine for Broker {

@@ -38,7 +38,7 @@ pub(super) struct MetadataLoader {
 }
 
 impl MetadataLoader {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         let publishing = false;
         bug!(OldOrdersFollowed => publishing = true);
         Self { epoch: 0, publishing, bytes_since_snapshot: 0, fault: None }

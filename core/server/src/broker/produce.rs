@@ -42,7 +42,7 @@ const BY_ID_SINCE: i16 = 13;
 /// A Produce request that is waiting for a background job to validate its batches. `opened` holds each batch's place in
 /// the request, as (topic index, partition index).
 #[derive(Clone, Debug)]
-pub struct PendingValidation {
+pub(crate) struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }

@@ -17,7 +17,7 @@ const HAND_OVER_MAX_MS: u64 = 5000;
 const FLUSH_MAX_MS: u64 = 2500;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shutdown {
+pub(super) enum Shutdown {
     HandingOver { since: Time },
     Flushing { until: Time },
     Done,

@@ -73,7 +73,7 @@ pub(super) struct Transactions {
 }
 
 impl Transactions {
-    pub fn new(config: &Arc<NodeConfig>, now: Time) -> Self {
+    pub(super) fn new(config: &Arc<NodeConfig>, now: Time) -> Self {
         Self {
             coordinator: TransactionCoordinator::new(Arc::clone(config), now),
             markers: MarkerChannel::new(config),

@@ -32,7 +32,7 @@ const RETRY_MS: u64 = 50;
 const REQUEST_VERSION: i16 = 2;
 
 #[derive(Clone, Debug)]
-pub struct MarkerChannel {
+pub(crate) struct MarkerChannel {
     channel: BrokerChannel<LeaderMarkers>,
     /// The transaction markers that are waiting to be routed to the leaders of their partitions.
     unaddressed: Vec<Markers>,
@@ -52,24 +52,24 @@ struct LeaderMarkers {
 }
 
 impl MarkerChannel {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(crate) fn new(config: &NodeConfig) -> Self {
         let channel = BrokerChannel::new(config, "txn-markers");
         Self { channel, unaddressed: Vec::new(), later: Vec::new(), retry_at: Time::ZERO, held: None }
     }
 
-    pub fn send(&mut self, markers: Markers) {
+    pub(crate) fn send(&mut self, markers: Markers) {
         self.unaddressed.push(markers);
     }
 
-    pub fn owns(&self, conn: ConnId) -> bool {
+    pub(crate) fn owns(&self, conn: ConnId) -> bool {
         self.channel.owns(conn)
     }
 
-    pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
+    pub(crate) fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
         self.channel.handle_connection(ctx, input);
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         let retry = (!self.later.is_empty()).then_some(self.retry_at);
         self.channel.deadline().into_iter().chain(retry).min()
     }

@@ -43,7 +43,7 @@ const RETRIES: u32 = 5;
 /// An old client is `Neither`: it does not understand `TRANSACTION_ABORTABLE`, and it adds partitions to its
 /// transactions itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum SupportedOperation {
+pub(crate) enum SupportedOperation {
     Neither,
     /// The client understands the `TRANSACTION_ABORTABLE` error code, but still adds partitions to its transactions
     /// itself.
@@ -56,7 +56,7 @@ pub enum SupportedOperation {
 /// A write request that is suspended until the transaction coordinator confirms that its partitions are in the
 /// transaction.
 #[derive(Clone, Debug)]
-pub enum PendingWrite {
+pub(crate) enum PendingWrite {
     /// A Produce request, and the number of times that its verification has been retried.
     Produce(ProducePlan, u32),
     /// A TxnOffsetCommit request that is waiting for its transaction to be verified. The number is the verification
@@ -65,7 +65,7 @@ pub enum PendingWrite {
 }
 
 #[derive(Clone, Debug)]
-pub struct Verification {
+pub(crate) struct Verification {
     pub transactional_id: String,
     pub producer: Producer,
     pub supports: SupportedOperation,
@@ -74,26 +74,26 @@ pub struct Verification {
 }
 
 #[derive(Clone, Debug)]
-pub struct Verifier {
+pub(crate) struct Verifier {
     channel: BrokerChannel<Verification>,
     /// The retries. All have the same delay, so they are in the order of their times.
     later: Vec<(Time, ProducePlan, u32)>,
 }
 
 impl Verifier {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(crate) fn new(config: &NodeConfig) -> Self {
         Self { channel: BrokerChannel::new(config, "txn-verification"), later: Vec::new() }
     }
 
-    pub fn owns(&self, conn: ConnId) -> bool {
+    pub(crate) fn owns(&self, conn: ConnId) -> bool {
         self.channel.owns(conn)
     }
 
-    pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
+    pub(crate) fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
         self.channel.handle_connection(ctx, input);
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         let later = self.later.first().map(|&(at, ..)| at);
         self.channel.deadline().into_iter().chain(later).min()
     }

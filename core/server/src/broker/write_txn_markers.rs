@@ -38,7 +38,7 @@ const TV_UNKNOWN: i8 = -1;
 
 /// A WriteTxnMarkers request that is waiting for its markers to reach all in-sync replicas.
 #[derive(Clone, Debug)]
-pub struct PendingMarkers {
+pub(crate) struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
     /// The marker of each of `parts`.

@@ -17,7 +17,7 @@ use crate::metadata::{
 /// Builds the ApiVersions response for a broker or controller `listener`: its API versions, and the supported and
 /// finalized features. The request's `version` must be a supported one. The response is INVALID_REQUEST if the client
 /// software name or version is invalid, or if the request has only one of a cluster ID and a node ID (KIP-1242).
-pub fn describe(
+pub(crate) fn describe(
     image: &MetadataImage,
     version: i16,
     request: &ApiVersionsRequest,
@@ -82,7 +82,7 @@ pub(crate) fn limit_to_release(response: &mut ApiVersionsResponse, release: Rele
 
 /// Builds the UNSUPPORTED_VERSION response to an ApiVersions request whose version this node does not support. The
 /// response must be sent as version 0, and lists only the supported versions of ApiVersions itself (KIP-511).
-pub fn unsupported() -> ApiVersionsResponse {
+pub(crate) fn unsupported() -> ApiVersionsResponse {
     let versions = ApiKey::ApiVersions.versions().expect("ApiVersions is supported");
     ApiVersionsResponse {
         error_code: ErrorCode::UnsupportedVersion.code(),

@@ -43,7 +43,7 @@ mod update_features;
 mod user_scram_credentials;
 
 // Requests that every controller serves, active or not.
-pub mod api_versions;
+pub(crate) mod api_versions;
 mod describe_cluster;
 mod envelope;
 mod features;

@@ -30,7 +30,7 @@ pub struct CoordinatorContext<S: CoordinatorShard> {
 
 /// The progress of a coordinator that is loading its state by replaying one partition's log.
 #[derive(Clone, Copy, Debug)]
-pub struct Loading {
+pub(crate) struct Loading {
     pub next_offset: i64,
     pub records: u64,
     pub since: Time,
@@ -64,7 +64,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.loading.is_none()
     }
 
-    pub fn loading(&self) -> Option<Loading> {
+    pub(crate) fn loading(&self) -> Option<Loading> {
         self.loading
     }
 
@@ -173,7 +173,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
 
 /// Rebuilds a coordinator's state for one partition from the log's `batches`, treating all of them as committed. This
 /// is the state that a new coordinator would load.
-pub fn of_log<S: CoordinatorShard>(batches: &[Batch]) -> S {
+pub(crate) fn of_log<S: CoordinatorShard>(batches: &[Batch]) -> S {
     let mut shard = S::default();
     replay(&mut shard, batches, -1);
     shard.safe_before(i64::MAX);

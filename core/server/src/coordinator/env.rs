@@ -83,7 +83,7 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
     /// Like `append`, but also supports transactions. `within` says whether the write is ordinary, part of a
     /// transaction, or a transaction's end marker (Kafka: `scheduleTransactionalWriteOperation`,
     /// `scheduleTransactionCompletion`).
-    pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
+    pub(crate) fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
         let partition = self.partition;
         let cause = self.ctx.out.cause();
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));
@@ -95,7 +95,7 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.effects.push(Effect::Own(effect));
     }
 
-    pub fn set_timer(&mut self, timer: S::Timer, after_ms: u64) {
+    pub(crate) fn set_timer(&mut self, timer: S::Timer, after_ms: u64) {
         let at = self.now().plus_ms(after_ms);
         let cause = self.ctx.out.cause();
         self.timers.start(self.partition, timer, TimerView { since: self.now(), at }, cause);
@@ -110,13 +110,8 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.timers.names_from(self.partition, first)
     }
 
-    pub fn cancel_timer(&mut self, timer: &S::Timer) {
+    pub(crate) fn cancel_timer(&mut self, timer: &S::Timer) {
         self.timers.cancel(self.partition, timer);
-    }
-
-    /// Cancels each of this partition's timers for which the predicate `about` returns true.
-    pub fn cancel_timers(&mut self, about: impl Fn(&S::Timer) -> bool) {
-        self.timers.cancel_all(self.partition, about);
     }
 }
 

@@ -4,7 +4,7 @@ use lab_protocol::wire::error::ErrorCode;
 
 /// Converts the error from a failed append to a coordinator's log into an error that the coordinator's clients expect.
 /// For example, NOT_LEADER_OR_FOLLOWER becomes NOT_COORDINATOR (`CoordinatorOperationExceptionHelper`).
-pub fn client_error(error: ErrorCode) -> ErrorCode {
+pub(crate) fn client_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::UnknownTopicOrPartition
         | ErrorCode::NotEnoughReplicas

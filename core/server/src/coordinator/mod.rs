@@ -29,8 +29,8 @@ pub mod shard;
 pub mod timers;
 
 // Per-partition state, and the runtime that owns it.
-pub mod context;
-pub mod runtime;
+pub(crate) mod context;
+pub(crate) mod runtime;
 
 pub mod error;
 pub(crate) mod framing;
@@ -39,9 +39,9 @@ pub mod placement;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use self::runtime::CoordinatorRuntime;
 pub use self::{
     context::CoordinatorContext,
     env::{Append, Effect, Env, WriteKind},
-    runtime::CoordinatorRuntime,
     shard::{CoordinatorRecord, CoordinatorShard},
 };

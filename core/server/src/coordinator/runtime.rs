@@ -18,7 +18,7 @@ use super::{Append, CoordinatorContext, CoordinatorShard, Effect, Env, placement
 use crate::metadata::image::MetadataImage;
 
 #[derive(Clone, Debug)]
-pub struct CoordinatorRuntime<S: CoordinatorShard> {
+pub(crate) struct CoordinatorRuntime<S: CoordinatorShard> {
     config: Arc<NodeConfig>,
     rng: fastrand::Rng,
     contexts: SortedMap<i32, CoordinatorContext<S>>,
@@ -30,7 +30,7 @@ pub struct CoordinatorRuntime<S: CoordinatorShard> {
 }
 
 impl<S: CoordinatorShard> CoordinatorRuntime<S> {
-    pub fn new(config: Arc<NodeConfig>, rng: fastrand::Rng) -> Self {
+    pub(crate) fn new(config: Arc<NodeConfig>, rng: fastrand::Rng) -> Self {
         Self {
             config,
             rng,
@@ -45,14 +45,14 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Returns the partition of the coordinator's internal topic that stores `key`, such as a group ID or a
     /// transactional ID.
-    pub fn partition_for(&self, image: &MetadataImage, key: &str) -> i32 {
+    pub(crate) fn partition_for(&self, image: &MetadataImage, key: &str) -> i32 {
         // If the topic does not exist, this yields partition 0, which no broker leads.
         placement::partition_for(key, image.topic(S::TOPIC).map_or(0, |topic| topic.partitions.len() as i32))
     }
 
     /// Returns the coordinator's state for `partition`, for reading. Fails with NOT_COORDINATOR if this broker does not
     /// lead the partition, or with COORDINATOR_LOAD_IN_PROGRESS while it is loading.
-    pub fn active(&self, partition: i32) -> Result<&S, ErrorCode> {
+    pub(crate) fn active(&self, partition: i32) -> Result<&S, ErrorCode> {
         match self.contexts.get(&partition) {
             None => Err(ErrorCode::NotCoordinator),
             Some(context) if !context.is_active() => Err(ErrorCode::CoordinatorLoadInProgress),
@@ -62,7 +62,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Runs the operation `step` on the coordinator's state for `partition` (`scheduleWriteOperation`). Fails without
     /// running it if this broker does not lead the partition or is still loading it.
-    pub fn serve(
+    pub(crate) fn serve(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -76,7 +76,12 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Runs the operation `step` on the coordinator's state for each partition that this broker leads and has loaded
     /// (`scheduleWriteAllOperation`).
-    pub fn serve_all(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut step: impl FnMut(&mut S, &mut Env<S>)) {
+    pub(crate) fn serve_all(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        mut step: impl FnMut(&mut S, &mut Env<S>),
+    ) {
         let active = self.contexts().filter(|(_, context)| context.is_active());
         let partitions: Vec<i32> = active.map(|(partition, _)| partition).collect();
         for partition in partitions {
@@ -86,13 +91,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Asks the broker to perform `effect`, such as sending a response. This does not wait for pending writes, and
     /// works even if no partition of the coordinator's topic is loaded.
-    pub fn emit(&mut self, effect: S::Effect) {
+    pub(crate) fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
-    }
-
-    /// Returns the time at which the coordinator's `timer` for `partition` is due, or `None` if that timer is not set.
-    pub fn timer(&self, partition: i32, timer: &S::Timer) -> Option<Time> {
-        self.timers.when(partition, timer)
     }
 
     pub(crate) fn timer_view(&self, partition: i32, timer: &S::Timer) -> Option<TimerView> {
@@ -101,7 +101,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Returns the index and coordinator state of each partition of the coordinator's internal topic that this broker
     /// leads, including partitions that are still loading.
-    pub fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<S>)> {
+    pub(crate) fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<S>)> {
         self.contexts.iter().map(|(&partition, context)| (partition, context))
     }
 
@@ -114,7 +114,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     /// Handles this broker becoming the leader of `partition` of the coordinator's internal topic. Starts loading the
     /// coordinator's state from the log at `start_offset`. If this broker already leads the partition, only updates the
     /// leader epoch.
-    pub fn elected(&mut self, now: Time, partition: i32, leader_epoch: i32, start_offset: i64) {
+    pub(crate) fn elected(&mut self, now: Time, partition: i32, leader_epoch: i32, start_offset: i64) {
         let context = self.contexts.entry(partition);
         // If this broker was already the leader in an older epoch, its state is still valid.
         context.or_insert_with(|| CoordinatorContext::new(leader_epoch, start_offset, now)).leader_epoch = leader_epoch;
@@ -123,7 +123,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Drops the coordinator's state and timers for `partition`, which this broker no longer leads. The partition's
     /// pending requests fail with NOT_COORDINATOR.
-    pub fn resigned(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32) {
+    pub(crate) fn resigned(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32) {
         let Some(context) = self.contexts.remove(&partition) else { return };
         self.update_busy(partition);
         let mut unwritten = Vec::new();
@@ -139,7 +139,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     }
 
     /// Returns (partition, next offset to replay) for each partition whose log the coordinator is still loading.
-    pub fn loading(&self) -> Vec<(i32, i64)> {
+    pub(crate) fn loading(&self) -> Vec<(i32, i64)> {
         self.busy_contexts()
             .filter_map(|(partition, context)| Some((partition, context.loading()?.next_offset)))
             .collect()
@@ -155,13 +155,20 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Rebuilds the coordinator's state for a partition that is being loaded, by applying the next `batches` from the
     /// partition's log. `end` is true for the final batches, which complete the load.
-    pub fn replay(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, batches: &[Batch], end: bool) {
+    pub(crate) fn replay(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        partition: i32,
+        batches: &[Batch],
+        end: bool,
+    ) {
         self.with_context(ctx, image, partition, |context, env| context.replay(env, batches, end));
     }
 
     /// Tells the coordinator that the broker has performed an [`Effect::Append`]. On success, `end` holds the new log
     /// end offset, or `None` if there were no records.
-    pub fn appended(
+    pub(crate) fn appended(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -173,21 +180,27 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Returns the partitions of the coordinator's internal topic that have uncommitted writes. The broker must report
     /// each one's high watermark with `update_high_watermark`, so that the writes can complete.
-    pub fn waiting(&self) -> Vec<i32> {
+    pub(crate) fn waiting(&self) -> Vec<i32> {
         self.busy_partitions(CoordinatorContext::is_waiting)
     }
 
-    pub fn update_high_watermark(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, high_watermark: i64) {
+    pub(crate) fn update_high_watermark(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        partition: i32,
+        high_watermark: i64,
+    ) {
         self.with_context(ctx, image, partition, |context, env| context.update_high_watermark(env, high_watermark));
     }
 
     /// Removes and returns the queued actions that the broker must perform for the coordinator, such as log appends and
     /// responses, in order.
-    pub fn take_effects(&mut self) -> Vec<Effect<S>> {
+    pub(crate) fn take_effects(&mut self) -> Vec<Effect<S>> {
         std::mem::take(&mut self.effects)
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         let writes = self.busy_contexts().filter_map(|(_, context)| context.deadline());
         // A partition that is loading must be resumed immediately.
         let resumable = self.busy_contexts().filter(|(_, context)| !context.waits_for_disk);
@@ -197,7 +210,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Fires the coordinator's timers that are due, and fails the pending writes that were not replicated before their
     /// deadline.
-    pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub(crate) fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         let cause = ctx.out.cause();
         while let Some(((partition, timer), set_by)) = self.timers.pop(now) {

@@ -7,7 +7,7 @@ use lab_common::{
 use lab_runtime::{machine::Time, view::TimerView};
 
 #[derive(Clone, Debug)]
-pub struct Timers<Name> {
+pub(crate) struct Timers<Name> {
     by_name: SortedMap<(i32, Name), (TimerView, Option<EventId>)>,
     due: SortedSet<(Time, (i32, Name))>,
 }
@@ -19,13 +19,8 @@ impl<Name> Default for Timers<Name> {
 }
 
 impl<Name: Clone + Ord> Timers<Name> {
-    /// Sets the timer `name` of `partition` to fire at `at`, replacing any earlier time. `cause` is the trace event
-    /// that set the timer, and is reported as the cause when the timer fires.
-    pub fn set(&mut self, partition: i32, name: Name, at: Time, cause: Option<EventId>) {
-        self.start(partition, name, TimerView { since: at, at }, cause);
-    }
-
-    /// Sets a timer like [`Self::set`], and keeps its start time for display.
+    /// Sets the timer `name` of `partition`, replacing any earlier time. `cause` is the trace event that set the timer,
+    /// and is reported as the cause when the timer fires.
     pub(super) fn start(&mut self, partition: i32, name: Name, timer: TimerView, cause: Option<EventId>) {
         let id = (partition, name);
         if let Some((before, _)) = self.by_name.insert(id.clone(), (timer, cause)) {
@@ -35,7 +30,7 @@ impl<Name: Clone + Ord> Timers<Name> {
     }
 
     /// Cancels the named timer, if it is set.
-    pub fn cancel(&mut self, partition: i32, name: &Name) {
+    pub(crate) fn cancel(&mut self, partition: i32, name: &Name) {
         let id = (partition, name.clone());
         if let Some((timer, _)) = self.by_name.remove(&id) {
             self.due.remove(&(timer.at, id));
@@ -43,7 +38,7 @@ impl<Name: Clone + Ord> Timers<Name> {
     }
 
     /// Cancels the timers of `partition` whose names match the predicate `about`.
-    pub fn cancel_all(&mut self, partition: i32, about: impl Fn(&Name) -> bool) {
+    pub(crate) fn cancel_all(&mut self, partition: i32, about: impl Fn(&Name) -> bool) {
         let gone = |(of, name): &(i32, Name)| *of == partition && about(name);
         self.by_name.retain(|id, _| !gone(id));
         self.due.retain(|(_, id)| !gone(id));
@@ -53,12 +48,12 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.by_name.range((partition, first)..).map_while(move |((of, name), _)| (*of == partition).then_some(name))
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         self.due.first().map(|&(at, _)| at)
     }
 
     /// Returns the time at which the timer `name` of `partition` is due, or `None` if it is not set.
-    pub fn when(&self, partition: i32, name: &Name) -> Option<Time> {
+    pub(crate) fn when(&self, partition: i32, name: &Name) -> Option<Time> {
         self.view(partition, name).map(|timer| timer.at)
     }
 
@@ -68,7 +63,7 @@ impl<Name: Clone + Ord> Timers<Name> {
 
     /// Removes the earliest timer if it is due at `now`. Returns its partition and name, and the trace event that set
     /// it.
-    pub fn pop(&mut self, now: Time) -> Option<((i32, Name), Option<EventId>)> {
+    pub(crate) fn pop(&mut self, now: Time) -> Option<((i32, Name), Option<EventId>)> {
         self.deadline().filter(|at| *at <= now)?;
         let (_, id) = self.due.pop_first()?;
         let (_, cause) = self.by_name.remove(&id)?;

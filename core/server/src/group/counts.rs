@@ -14,7 +14,7 @@ pub(super) enum Update {
 }
 
 impl Update {
-    pub fn apply(self, count: &mut usize) {
+    pub(super) fn apply(self, count: &mut usize) {
         match self {
             Self::Add => *count += 1,
             Self::Remove => *count -= 1,
@@ -23,7 +23,7 @@ impl Update {
 }
 
 impl<T: Clone + Ord> Counts<T> {
-    pub fn update(&mut self, value: &T, update: Update) {
+    pub(super) fn update(&mut self, value: &T, update: Update) {
         let count = self.0.entry(value.clone()).or_default();
         update.apply(count);
         if *count == 0 {
@@ -31,17 +31,17 @@ impl<T: Clone + Ord> Counts<T> {
         }
     }
 
-    pub fn of(&self, value: &T) -> usize {
+    pub(super) fn of(&self, value: &T) -> usize {
         self.0.get(value).copied().unwrap_or(0)
     }
 
     /// Returns the greatest value.
-    pub fn last(&self) -> Option<&T> {
+    pub(super) fn last(&self) -> Option<&T> {
         self.0.last_key_value().map(|(value, _)| value)
     }
 
     /// Returns the distinct values in ascending order.
-    pub fn values(&self) -> impl ExactSizeIterator<Item = &T> {
+    pub(super) fn values(&self) -> impl ExactSizeIterator<Item = &T> {
         self.0.keys()
     }
 }

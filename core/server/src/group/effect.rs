@@ -24,7 +24,7 @@ use lab_protocol::wire::{
 use lab_runtime::{machine::Ctx, reply::Reply};
 
 use super::MarkerPart;
-pub use super::modern::share_offsets::StateCall;
+pub(crate) use super::modern::share_offsets::StateCall;
 
 #[derive(Clone, Debug)]
 #[expect(clippy::large_enum_variant, reason = "effects are consumed within the input that causes them")]
@@ -136,7 +136,7 @@ answers! {
 impl GroupResponse {
     /// Returns this response changed to report `error`. In an offset commit response, a partition that already has an
     /// error keeps it.
-    pub fn with_error(self, error: ErrorCode) -> Self {
+    pub(crate) fn with_error(self, error: ErrorCode) -> Self {
         let error_code = error.code();
         match self {
             Self::Join(_) => JoinGroupResponse { error_code, ..Default::default() }.into(),
@@ -201,7 +201,7 @@ impl Continuation {
 }
 
 impl Part {
-    pub fn with_error(self, error: ErrorCode) -> Self {
+    pub(crate) fn with_error(self, error: ErrorCode) -> Self {
         match self {
             Self::Deleted(mut results) => {
                 results.iter_mut().for_each(|r| r.error_code = error.code());

@@ -14,7 +14,7 @@ pub mod record;
 pub mod classic;
 mod counts;
 pub(crate) mod modern;
-pub mod timer;
+pub(crate) mod timer;
 
 // All groups of one partition, and their offsets.
 pub mod offsets;
@@ -30,10 +30,10 @@ mod offset_fetch;
 mod txn_offset_commit;
 
 // The coordinator service across all partitions.
-pub mod effect;
+pub(crate) mod effect;
 pub mod service;
 
-pub mod multi_group;
+pub(crate) mod multi_group;
 mod requests;
 mod view;
 
@@ -53,7 +53,7 @@ pub use self::{
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The member id that a client sends before it has been given one.
-pub const UNKNOWN_MEMBER_ID: &str = "";
+pub(crate) const UNKNOWN_MEMBER_ID: &str = "";
 
 /// The sender of a request that can add a member: the handle for its response, and its host address.
 #[derive(Clone, Debug)]
@@ -76,7 +76,7 @@ impl Env<'_, '_> {
     }
 
     /// Generates a new member id of the form `prefix-UUID` (`ClassicGroup.generateMemberId`).
-    pub fn member_id(&mut self, prefix: &str) -> String {
+    pub(crate) fn member_id(&mut self, prefix: &str) -> String {
         let mut bytes = [0_u8; 16];
         self.rng.fill(&mut bytes);
         bytes[6] = (bytes[6] & 0x0f) | 0x40;

@@ -34,7 +34,7 @@ pub(super) struct PendingResponse {
 /// The complete results of a DeleteGroups (`Deleted`) or OffsetFetch (`Fetched`) request for all its groups, with the
 /// handle on which to send the response.
 #[derive(Clone, Debug)]
-pub enum Gathered {
+pub(crate) enum Gathered {
     Deleted(Reply, DeleteGroupsResponse),
     Fetched(Reply, Vec<OffsetFetchResponseGroup>),
 }
@@ -159,7 +159,7 @@ impl GroupCoordinator {
 
     /// Adds the results for some groups, `part`, to the pending DeleteGroups or OffsetFetch response `id`. Once every
     /// group has a result, returns them all in request order, with the trace event `cause` as the response's cause.
-    pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
+    pub(crate) fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
         let gather = self.gathers.get_mut(&id)?;
         gather.parts.push(part);
         if gather.parts.iter().map(Part::groups).sum::<usize>() < gather.groups.len() {

@@ -97,7 +97,13 @@ impl Offsets {
 
     /// Records an offset commit that takes effect only when the open transaction of `producer_id` commits. `at` is the
     /// offset of its record in `__consumer_offsets`.
-    pub fn add_transactional(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
+    pub(crate) fn add_transactional(
+        &mut self,
+        at: i64,
+        producer_id: i64,
+        key: OffsetCommitKey,
+        value: OffsetCommitValue,
+    ) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         self.unstable.insert((key.group.clone(), partition.clone(), producer_id));
         self.transactional.entry(producer_id).or_default().insert((key.group, partition), (at, value));
@@ -106,7 +112,7 @@ impl Offsets {
     /// Ends the transaction of `producer_id`, whose marker is at offset `at` of `__consumer_offsets`. An abort discards
     /// the transaction's consumer offsets. A commit applies them, except where a later record has already set that
     /// group's offset for the partition.
-    pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
+    pub(crate) fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
         bug!(AbortedOffsetsCount => committed = true);
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();
         for ((group, partition), (recorded_at, value)) in waited {

@@ -10,11 +10,7 @@ use lab_runtime::{
     reply::Reply,
 };
 
-use super::{
-    Effect, GroupResponse, Shard,
-    multi_group::PendingResponse,
-    timer::{GroupTimer, GroupTimerKind},
-};
+use super::{Effect, GroupResponse, Shard, multi_group::PendingResponse};
 use crate::{
     coordinator::{CoordinatorContext, CoordinatorRuntime},
     metadata::image::MetadataImage,
@@ -52,19 +48,12 @@ impl GroupCoordinator {
     }
 
     /// The partition of `__consumer_offsets` that a group belongs to.
-    pub fn partition_for(&self, image: &MetadataImage, group: &str) -> i32 {
+    pub(crate) fn partition_for(&self, image: &MetadataImage, group: &str) -> i32 {
         self.runtime.partition_for(image, group)
     }
 
-    /// Returns the time at which the member's session expires without another heartbeat, or `None` if it has no session
-    /// timer. `partition` is the group's `__consumer_offsets` partition.
-    pub fn session_ends(&self, partition: i32, group: &str, member: &str) -> Option<Time> {
-        let what = GroupTimerKind::Session { member: member.to_owned() };
-        self.runtime.timer(partition, &GroupTimer { group: group.to_owned(), what })
-    }
-
     /// Deletes all groups' offsets for the deleted topics, given by name and id (`onMetadataUpdate`).
-    pub fn topics_deleted(&mut self, ctx: &mut Ctx, image: &MetadataImage, deleted: &[(String, Uuid)]) {
+    pub(crate) fn topics_deleted(&mut self, ctx: &mut Ctx, image: &MetadataImage, deleted: &[(String, Uuid)]) {
         for (name, id) in deleted {
             self.runtime.serve_all(ctx, image, |shard, env| shard.topic_deleted(env, name, *id));
         }

@@ -62,7 +62,7 @@ impl GroupCoordinator {
     /// Commits or aborts a transaction's pending offsets by writing the marker to `partition` of `__consumer_offsets`
     /// (`completeTransaction`). The result arrives later as an `Effect::Marked`, which carries `part` to identify this
     /// write.
-    pub fn complete_transaction(
+    pub(crate) fn complete_transaction(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,

@@ -7,10 +7,10 @@ use lab_protocol::wire::{
     alter_configs as whole, api::Request, error::ErrorCode, incremental_alter_configs as incremental,
 };
 
-pub const SET: i8 = 0;
+pub(crate) const SET: i8 = 0;
 pub const DELETE: i8 = 1;
 pub const APPEND: i8 = 2;
-pub const SUBTRACT: i8 = 3;
+pub(crate) const SUBTRACT: i8 = 3;
 
 pub type Rejection = (ErrorCode, Option<String>);
 
@@ -122,7 +122,7 @@ alter_request!(whole::AlterConfigsRequest, AlterConfigsResponse, true, |_c| SET)
 /// Whether an error message is longer than the protocol's limit for a string (32767 bytes), for example because it
 /// quotes a very long config value. Kafka cannot serialize a response with such a message, so it reports the whole
 /// request as failed.
-pub fn is_message_too_long(message: Option<&String>) -> bool {
+pub(crate) fn is_message_too_long(message: Option<&String>) -> bool {
     message.is_some_and(|text| text.len() > i16::MAX as usize)
 }
 
@@ -136,7 +136,7 @@ fn fail_all_if_message_too_long(results: &mut [ResourceResult]) {
 }
 
 /// Returns the (resource type code, name) of each resource that occurs more than once in `changes`.
-pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
+pub(crate) fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
     let mut seen = SortedSet::new();
     changes.iter().map(|c| (c.kind, c.name.as_str())).filter(|key| !seen.insert(*key)).collect()
 }
@@ -147,7 +147,7 @@ pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
 /// # Errors
 ///
 /// A key is duplicated, or has no value although its operation is not DELETE.
-pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
+pub(crate) fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
     let reject = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let mut seen = SortedSet::new();
     if !change.keys.iter().all(|key| seen.insert(key.name.as_str())) {
@@ -164,7 +164,7 @@ pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
 /// Applies an APPEND or SUBTRACT `operation` to a comma-separated config value, and returns the new value. `current` is
 /// the old value, if any, and `requested` lists the items to add or remove (Kafka:
 /// `ConfigurationControlManager.incrementalAlterConfigResource`).
-pub fn changed_list(current: Option<&str>, operation: i8, requested: &str) -> String {
+pub(crate) fn changed_list(current: Option<&str>, operation: i8, requested: &str) -> String {
     let mut items: Vec<&str> = current.map_or_else(Vec::new, split);
     items.retain(|item| !item.is_empty());
     for item in split(requested) {

@@ -25,7 +25,7 @@ const PARAMETERS: [&str; 6] = [
 
 /// Validates a client metrics subscription. `name` is the subscription's name, and `all` holds every config that is set
 /// on it (Kafka: `ClientMetricsConfigs.validate`).
-pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Rejection> {
+pub(crate) fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Rejection> {
     let request = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let invalid = |why: String| (ErrorCode::InvalidConfig, Some(why));
     if name.is_empty() {

@@ -13,15 +13,15 @@ use lab_protocol::config::{
 
 use super::image::{ConfigResource, MetadataImage};
 
-pub const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
-pub const UNCLEAN_LEADER_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
+pub(crate) const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
+pub(crate) const UNCLEAN_LEADER_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
 pub use lab_protocol::features::METADATA_VERSION;
-pub const ELR_VERSION: &str = "eligible.leader.replicas.version";
-pub const GROUP_VERSION: &str = "group.version";
-pub const SHARE_VERSION: &str = "share.version";
-pub const STREAMS_VERSION: &str = "streams.version";
+pub(crate) const ELR_VERSION: &str = "eligible.leader.replicas.version";
+pub(crate) const GROUP_VERSION: &str = "group.version";
+pub(crate) const SHARE_VERSION: &str = "share.version";
+pub(crate) const STREAMS_VERSION: &str = "streams.version";
 pub const KRAFT_VERSION: &str = "kraft.version";
-pub const TRANSACTION_VERSION: &str = "transaction.version";
+pub(crate) const TRANSACTION_VERSION: &str = "transaction.version";
 
 /// Returns Kafka's default for a broker or topic key. A broker key with no default of its own, such as
 /// `log.retention.ms`, takes the default of the corresponding topic key.
@@ -76,7 +76,7 @@ impl Value {
 
 /// Returns the effective value of the config `key` for `topic` on the broker `node`: the topic's override, or else the
 /// value inherited from the broker. Returns `None` if `key` is not a topic config or has no value.
-pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
+pub(crate) fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
     let key = table::key(Scope::Topic, key)?;
     image
         .config(&ConfigResource::topic(topic), key.name)
@@ -87,7 +87,7 @@ pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeCon
 /// Returns the value of the config `key` that a topic or group inherits from the broker when it has no override of its
 /// own. Returns `None` if the key is unset and has no default (Kafka: `extractLogConfigMap`,
 /// `GroupCoordinatorConfig.extractGroupConfigMap`).
-pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> Option<String> {
+pub(crate) fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> Option<String> {
     match inherited_raw(image, key, node) {
         (Some(value), Source::Default) => Some(value),
         (value, _) => value.map(|value| normalize(key, &value)),
@@ -97,7 +97,7 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
 /// Returns the value that a topic or group inherits for `key`, and where that value comes from: a broker config or
 /// Kafka's default. A duration is converted to the unit of `key`. Unlike the function `inherited`, this does not
 /// normalize the value's text.
-pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
+pub(crate) fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
     let broker = ConfigResource::broker(node.node_id);
     let cluster = ConfigResource::cluster();
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
@@ -148,7 +148,7 @@ fn normalize(key: &ConfigKey, value: &str) -> String {
 
 /// Returns the effective value of a topic's config `key` and the sources that set it, for DescribeConfigs (Kafka:
 /// `ConfigHelper.createTopicConfigEntry`).
-pub fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
+pub(crate) fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
     let mut synonyms = key.synonyms.first().map_or_else(Vec::new, |s| Layers::of(image, node).candidates(s.name));
     let set = image.config(&ConfigResource::topic(topic), key.name);
     // Kafka reports the raw text of an internal key.
@@ -177,7 +177,7 @@ pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node:
 
 /// Returns the effective value of the config `key` for the client metrics subscription `name`, for DescribeConfigs
 /// (Kafka: `ConfigHelper.createClientMetricsConfigEntry`).
-pub fn describe_client_metrics(image: &MetadataImage, name: &str, key: &ConfigKey) -> Value {
+pub(crate) fn describe_client_metrics(image: &MetadataImage, name: &str, key: &ConfigKey) -> Value {
     let set = image.config(&ConfigResource::client_metrics(name), key.name).map(|value| normalize(key, value));
     let of = |value: &String| Candidate { name: key.name.into(), value: value.clone(), source: Source::ClientMetrics };
     Value { synonyms: set.iter().map(of).collect(), value: set.or_else(|| key.default.map(str::to_owned)) }

@@ -327,7 +327,7 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
 ///
 /// Fails if the key is unknown or not a list. As in Kafka, a required key missing from `set` gives UNKNOWN_SERVER_ERROR
 /// with no message.
-pub fn list_before<'a>(
+pub(crate) fn list_before<'a>(
     set: &'a BTreeMap<String, String>,
     name: &str,
     what: &str,

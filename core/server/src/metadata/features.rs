@@ -22,7 +22,7 @@ pub(crate) const DEAD_LETTERS_SINCE: i16 = 2;
 
 /// The level of the `transaction.version` feature in Kafka 4.4. At this level, the producer epoch is bumped after each
 /// transaction (KIP-890; `TransactionVersion.TV_2`).
-pub const TRANSACTION_VERSION_LEVEL: i16 = 2;
+pub(crate) const TRANSACTION_VERSION_LEVEL: i16 = 2;
 
 /// The features that Kafka Lab supports, as (name, minimum level, maximum level).
 pub const SUPPORTED: &[(&str, i16, i16)] = &[

@@ -63,7 +63,7 @@ impl ResourceType {
 
     /// Returns the ACL resource on which a client needs permission to describe or alter the configs of `name`. A topic
     /// or group is its own ACL resource, and all other types use the cluster (`ConfigHelper`, `ControllerApis`).
-    pub const fn authorized_as(self, name: &str) -> Resource<'_> {
+    pub(crate) const fn authorized_as(self, name: &str) -> Resource<'_> {
         match self {
             Self::Topic => Resource::Topic(name),
             Self::Group => Resource::Group(name),
@@ -91,7 +91,7 @@ impl ConfigResource {
         Self { kind: ResourceType::Group, name: name.into() }
     }
 
-    pub fn client_metrics(name: impl Into<String>) -> Self {
+    pub(crate) fn client_metrics(name: impl Into<String>) -> Self {
         Self { kind: ResourceType::ClientMetrics, name: name.into() }
     }
 
@@ -200,12 +200,12 @@ pub(crate) struct TopicAccessVersion {
 }
 
 impl TopicAccessVersion {
-    pub fn of(image: &MetadataImage) -> Self {
+    pub(crate) fn of(image: &MetadataImage) -> Self {
         Self { names: Arc::downgrade(&image.topics_by_name), acls: Arc::downgrade(&image.acls) }
     }
 
     /// Returns true only if `image` still has the same topic names and ACLs.
-    pub fn is_current(&self, image: &MetadataImage) -> bool {
+    pub(crate) fn is_current(&self, image: &MetadataImage) -> bool {
         self.names.as_ptr() == Arc::as_ptr(&image.topics_by_name) && self.acls.as_ptr() == Arc::as_ptr(&image.acls)
     }
 }
@@ -263,7 +263,7 @@ impl MetadataImage {
         self.topics_by_name.values().map(|id| self.topics[id].as_ref())
     }
 
-    pub fn topic_count(&self) -> usize {
+    pub(crate) fn topic_count(&self) -> usize {
         self.topics.len()
     }
 
@@ -289,7 +289,7 @@ impl MetadataImage {
 
     /// Returns the topic id and index of each partition that is being reassigned (Kafka:
     /// `ReplicationControlManager.reassigningTopics`).
-    pub fn reassigning(&self) -> impl Iterator<Item = (Uuid, i32)> {
+    pub(crate) fn reassigning(&self) -> impl Iterator<Item = (Uuid, i32)> {
         self.reassigning.iter().copied()
     }
 
@@ -318,13 +318,13 @@ impl MetadataImage {
     /// Returns the effective value of a topic's config `key` on the broker `node`, or `None` if the key is unknown. The
     /// first of these that is set wins: the topic override, the broker's dynamic config, the cluster-wide default, the
     /// broker's properties file, and Kafka's default.
-    pub fn topic_config(&self, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
+    pub(crate) fn topic_config(&self, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
         configs::topic_value(self, topic, key, node)
     }
 
     /// Returns a topic's `min.insync.replicas`. The caller must cap it at the replication factor, as Kafka's
     /// `ReplicationControlManager.getTopicEffectiveMinIsr` does.
-    pub fn min_insync_replicas(&self, topic: &str, node: &NodeConfig) -> i32 {
+    pub(crate) fn min_insync_replicas(&self, topic: &str, node: &NodeConfig) -> i32 {
         let value = self.topic_config(topic, configs::MIN_INSYNC_REPLICAS, node);
         value.and_then(|v| v.parse().ok()).unwrap_or(node.min_insync_replicas)
     }
@@ -357,12 +357,12 @@ impl MetadataImage {
         &self.scram_credentials
     }
 
-    pub fn scram_credential(&self, user: &str, mechanism: i8) -> Option<&ScramCredential> {
+    pub(crate) fn scram_credential(&self, user: &str, mechanism: i8) -> Option<&ScramCredential> {
         self.scram_credentials.get(user)?.get(&mechanism)
     }
 
     /// Returns the name and finalized level of each cluster feature, such as `metadata.version`.
-    pub fn features(&self) -> impl Iterator<Item = (&str, i16)> {
+    pub(crate) fn features(&self) -> impl Iterator<Item = (&str, i16)> {
         self.features.iter().map(|(name, level)| (name.as_str(), *level))
     }
 
@@ -372,13 +372,13 @@ impl MetadataImage {
 
     /// Returns the value of `FinalizedFeaturesEpoch` in ApiVersions responses, which lets clients tell which feature
     /// levels are newer. It is the offset of the last record applied to this image.
-    pub fn features_epoch(&self) -> i64 {
+    pub(crate) fn features_epoch(&self) -> i64 {
         self.offset
     }
 
     /// Returns the first producer id that the controller has not yet allocated to a broker. The next block of producer
     /// ids starts there.
-    pub fn next_producer_id(&self) -> i64 {
+    pub(crate) fn next_producer_id(&self) -> i64 {
         self.next_producer_id
     }
 

@@ -7,7 +7,7 @@ use lab_runtime::trace::EventKind;
 
 use super::alter_configs::{APPEND, DELETE, KeyChange, Rejection, SET, SUBTRACT};
 
-pub const ROOT: &str = "root";
+pub(crate) const ROOT: &str = "root";
 const WITHOUT_EFFECT: &str = "the lab's logging ignores this level, so it has no effect";
 /// The valid log levels, in alphabetical order (Kafka: `LogLevelConfig`).
 const LEVELS: [&str; 6] = ["DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN"];

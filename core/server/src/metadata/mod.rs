@@ -12,13 +12,13 @@ mod replay;
 
 pub mod acls;
 pub mod alter_configs;
-pub mod client_metrics;
+pub(crate) mod client_metrics;
 pub mod configs;
 pub mod describe_configs;
 pub mod dynamic_config;
 mod dynamic_listeners;
 pub mod features;
-pub mod loggers;
+pub(crate) mod loggers;
 pub mod quotas;
 pub mod scram;
 pub mod topic_name;

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, fmt};
 
 use lab_protocol::wire::{
-    alter_client_quotas, describe_client_quotas as describe,
+    describe_client_quotas as describe,
     error::ErrorCode,
     metadata_records::{ClientQuotaRecord, EntityData},
 };
@@ -44,7 +44,7 @@ pub struct QuotaEntity(pub BTreeMap<EntityType, Option<String>>);
 
 impl QuotaEntity {
     /// Returns the quota entity that `record` applies to, or `None` if the record has an unknown entity type.
-    pub fn from_record(record: &ClientQuotaRecord) -> Option<Self> {
+    pub(crate) fn from_record(record: &ClientQuotaRecord) -> Option<Self> {
         let part = |e: &EntityData| Some((EntityType::from_name(&e.entity_type)?, e.entity_name.clone()));
         record.entity.iter().map(part).collect::<Option<_>>().map(Self)
     }
@@ -58,14 +58,6 @@ impl QuotaEntity {
             .map(|(kind, name)| EntityData { entity_type: kind.name().into(), entity_name: name.clone() })
             .collect();
         ClientQuotaRecord { entity, key: key.into(), value: value.unwrap_or_default(), remove: value.is_none() }
-    }
-
-    pub fn to_response(&self) -> Vec<alter_client_quotas::ResponseEntityData> {
-        let part = |(kind, name): (&EntityType, &Option<String>)| alter_client_quotas::ResponseEntityData {
-            entity_type: kind.name().into(),
-            entity_name: name.clone(),
-        };
-        self.0.iter().map(part).collect()
     }
 }
 

@@ -13,10 +13,10 @@ use lab_protocol::wire::metadata_records::{
 pub const NO_LEADER: i32 = -1;
 /// The value of `leader` in a `PartitionChangeRecord` that leaves the partition's leader and leader epoch unchanged
 /// (Kafka: `LeaderConstants.NO_LEADER_CHANGE`).
-pub const NO_LEADER_CHANGE: i32 = -2;
+pub(crate) const NO_LEADER_CHANGE: i32 = -2;
 /// The normal leader recovery state of a partition: its leader was elected cleanly, or has finished recovering from an
 /// unclean election (Kafka: `LeaderRecoveryState.RECOVERED`).
-pub const RECOVERED: i8 = 0;
+pub(crate) const RECOVERED: i8 = 0;
 /// The leader recovery state of a partition whose leader was elected uncleanly and has not yet recovered its log
 /// (Kafka: `LeaderRecoveryState.RECOVERING`, KIP-704).
 pub const RECOVERING: i8 = 1;
@@ -68,7 +68,7 @@ impl BrokerRegistration {
 
     /// Whether all log directories are cordoned, so that the controller places no new replicas on the broker
     /// (`BrokerRegistration.hasUncordonedDirs`).
-    pub fn is_cordoned(&self) -> bool {
+    pub(crate) fn is_cordoned(&self) -> bool {
         !self.log_dirs.is_empty() && self.log_dirs.iter().all(|dir| self.cordoned_dirs().contains(dir))
     }
 
@@ -282,12 +282,12 @@ impl PartitionRegistration {
     }
 
     /// Whether the preferred leader, the first assigned replica, is the leader.
-    pub fn has_preferred_leader(&self) -> bool {
+    pub(crate) fn has_preferred_leader(&self) -> bool {
         self.replicas.first().map(|r| r.0) == Some(self.leader)
     }
 
     /// Whether a partition reassignment is in progress, so that replicas are being added or removed (KIP-455).
-    pub fn is_reassigning(&self) -> bool {
+    pub(crate) fn is_reassigning(&self) -> bool {
         !self.adding_replicas.is_empty() || !self.removing_replicas.is_empty()
     }
 
@@ -364,6 +364,6 @@ pub fn nodes(ids: &[i32]) -> Vec<NodeId> {
     ids.iter().copied().map(NodeId).collect()
 }
 
-pub fn numbers(ids: &[NodeId]) -> Vec<i32> {
+pub(crate) fn numbers(ids: &[NodeId]) -> Vec<i32> {
     ids.iter().map(|id| id.0).collect()
 }

@@ -22,7 +22,7 @@ pub struct ScramCredential {
 }
 
 impl ScramCredential {
-    pub fn from_record(record: &UserScramCredentialRecord) -> Self {
+    pub(crate) fn from_record(record: &UserScramCredentialRecord) -> Self {
         Self {
             salt: record.salt.clone(),
             stored_key: record.stored_key.clone(),

@@ -73,7 +73,7 @@ use reconfigure::VoterChange;
 pub use reconfigure::VoterChangeError;
 use requests::{InFlight, Peer};
 use respond::HeldResponse;
-pub use respond::refusal;
+pub(crate) use respond::refusal;
 use state::Role;
 pub use view::RaftView;
 use voters::VoterHistory;
@@ -170,7 +170,7 @@ impl Raft {
     }
 
     /// Starts an observer: a broker's replica, which fetches the log but neither votes nor leads.
-    pub fn observer(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
+    pub(crate) fn observer(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let mut config = config.clone();
         let is_combined = config.properties.get("process.roles").is_some_and(|roles| roles.contains("controller"));
         if is_combined || config.voters.iter().any(|voter| voter.id == config.node_id) {
@@ -184,7 +184,7 @@ impl Raft {
     /// Handles a Fetch, FetchSnapshot, Vote, BeginQuorumEpoch, EndQuorumEpoch or DescribeQuorum request for the
     /// metadata log, and sends exactly one response to `to`, now or later. Returns `None` if `body` cannot be decoded,
     /// the API is another one, or this replica has failed. The caller must then close the connection.
-    pub fn handle_request(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
+    pub(crate) fn handle_request(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         self.now = ctx.now.mono;
         let understood = match to.api_key {
             _ if self.failure.is_some() => None,
@@ -207,7 +207,7 @@ impl Raft {
 
     /// Whether `token` identifies a pending disk sync that this replica started, for its log, a snapshot or the
     /// `quorum-state` file.
-    pub fn owns_token(&self, token: Token) -> bool {
+    pub(crate) fn owns_token(&self, token: Token) -> bool {
         self.store.owns(token) || self.log.owns(token)
     }
 
@@ -215,7 +215,7 @@ impl Raft {
     ///
     /// Inputs for connections and syncs that this replica did not start are ignored. The exception is a closed inbound
     /// connection, whose pending responses are dropped.
-    pub fn handle_input(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
+    pub(crate) fn handle_input(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
             Input::Opened { .. } | Input::Closed { .. } | Input::Frame { .. } => self.handle_connection(ctx, input),
             Input::Synced { token, result } if self.owns_token(*token) => {
@@ -262,7 +262,7 @@ impl Raft {
     ///
     /// Every record below `end_offset` must already have been delivered as [`RaftEvent::Committed`]. Those records are
     /// deleted from the log once the snapshot is durable.
-    pub fn create_snapshot(&mut self, ctx: &mut Ctx<'_>, end_offset: i64, epoch: i32, records: &[Bytes]) {
+    pub(crate) fn create_snapshot(&mut self, ctx: &mut Ctx<'_>, end_offset: i64, epoch: i32, records: &[Bytes]) {
         self.write_snapshot(ctx, end_offset, epoch, records);
         self.drive(ctx);
     }
@@ -282,7 +282,7 @@ impl Raft {
 
     /// Whether the graceful shutdown started by [`Self::shutdown`] has finished. A voter waits until another node is
     /// the leader, or until a timeout. An observer or a sole voter finishes immediately.
-    pub fn shutdown_complete(&self) -> bool {
+    pub(crate) fn shutdown_complete(&self) -> bool {
         self.shutdown_complete
     }
 

@@ -41,7 +41,7 @@ pub(super) struct HeldResponse {
 
 /// Encodes a response that rejects a quorum request, such as Vote or Fetch, with `error`. `to` identifies the request's
 /// API and version. Returns `None` if that API is not a quorum API.
-pub fn refusal(to: &Reply, error: ErrorCode) -> Option<Vec<Part>> {
+pub(crate) fn refusal(to: &Reply, error: ErrorCode) -> Option<Vec<Part>> {
     fn of<R: Request>(to: &Reply, response: &R::Response) -> Option<Vec<Part>> {
         Some(to.frame::<R>(response))
     }

@@ -88,13 +88,15 @@ impl Raft {
 
     /// Returns the offset below which this replica's metadata log is synced to disk. Only those records count toward
     /// the majority that commits a record.
-    pub fn durable_end_offset(&self) -> i64 {
+    #[cfg(test)]
+    pub(crate) fn durable_end_offset(&self) -> i64 {
         self.log.durable_end()
     }
 
     /// Returns the first offset of the metadata log that this Raft client has not yet delivered to its controller or
     /// broker. Records are delivered in a [`RaftEvent::Committed`] or in a snapshot.
-    pub fn delivered_offset(&self) -> i64 {
+    #[cfg(test)]
+    pub(crate) fn delivered_offset(&self) -> i64 {
         self.delivered
     }
 

@@ -150,7 +150,7 @@ impl Missing {
     }
 
     /// Returns the operation that needs the object. Only a follower reads the state at the end of a segment.
-    pub fn operation(&self) -> Operation {
+    pub(crate) fn operation(&self) -> Operation {
         let is_state = [Object::ProducerSnapshot as u32, Object::LeaderEpochs as u32].contains(&self.id.1);
         if is_state { Operation::Rebuild } else { Operation::Read }
     }
@@ -240,7 +240,7 @@ impl ObjectCache {
 
     /// Requests the entries that an attempt has missed, as far as `remote.log.reader.max.pending.tasks` allows. Returns
     /// the tokens of the reads that it waits for.
-    pub fn load(&mut self, ctx: &mut Ctx, access: &Access) -> Vec<Token> {
+    pub(crate) fn load(&mut self, ctx: &mut Ctx, access: &Access) -> Vec<Token> {
         let now = ctx.now.mono;
         for id in &access.used {
             let Some(entry) = self.entries.get_mut(id) else { continue };
@@ -264,7 +264,7 @@ impl ObjectCache {
 
     /// Notes that a response has returned the records of an attempt. Releases the blocks that it has consumed, and
     /// reads ahead if it continued an earlier response.
-    pub fn served(&mut self, ctx: &mut Ctx, access: &Access) {
+    pub(crate) fn served(&mut self, ctx: &mut Ctx, access: &Access) {
         // Older releases did neither, and their recordings list each read.
         if ctx.disk.replays_old_recording() {
             return;
@@ -318,26 +318,31 @@ impl ObjectCache {
         self.bytes
     }
 
-    pub fn owns(&self, token: Token) -> bool {
+    pub(crate) fn owns(&self, token: Token) -> bool {
         self.loading.iter().any(|(other, ..)| *other == token)
     }
 
     /// Whether `remote.log.reader.max.pending.tasks` allows another read.
-    pub fn can_load(&self) -> bool {
+    pub(crate) fn can_load(&self) -> bool {
         self.loading.len() < self.max_loading
     }
 
     /// Returns the partition that `token` reads, if it is a read in progress.
-    pub fn partition_of(&self, token: Token) -> Option<PartitionKey> {
+    pub(crate) fn partition_of(&self, token: Token) -> Option<PartitionKey> {
         self.loading.iter().find(|(other, ..)| *other == token).map(|(.., missing)| missing.partition)
     }
 
-    pub fn loading_for(&self, key: PartitionKey) -> usize {
+    pub(crate) fn loading_for(&self, key: PartitionKey) -> usize {
         self.loading.iter().filter(|(.., missing)| missing.partition == key).count()
     }
 
     /// Stores the result of a read. Returns its entry, and the reason if the read failed.
-    pub fn complete(&mut self, now: Time, token: Token, result: RemoteResult) -> Option<(Missing, Option<String>)> {
+    pub(crate) fn complete(
+        &mut self,
+        now: Time,
+        token: Token,
+        result: RemoteResult,
+    ) -> Option<(Missing, Option<String>)> {
         let at = self.loading.iter().position(|(other, ..)| *other == token)?;
         let (_, since, missing) = self.loading.remove(at);
         self.ended.push(token);
@@ -366,12 +371,12 @@ impl ObjectCache {
     }
 
     /// Whether an attempt that waits for `tokens` should be repeated, because all have arrived or one has failed.
-    pub fn is_settled(&self, tokens: &[Token]) -> bool {
+    pub(crate) fn is_settled(&self, tokens: &[Token]) -> bool {
         self.failed.iter().any(|(token, _)| tokens.contains(token)) || !tokens.iter().any(|token| self.owns(*token))
     }
 
     /// Returns the time that the store took to supply the entries of a successful attempt.
-    pub fn take_delay_ms(&mut self, access: &Access) -> u64 {
+    pub(crate) fn take_delay_ms(&mut self, access: &Access) -> u64 {
         let mut waits = Vec::new();
         for id in &access.used {
             let Some(entry) = self.entries.get_mut(id) else { continue };
@@ -383,12 +388,12 @@ impl ObjectCache {
     }
 
     /// Evicts the entries of an attempt that found corrupt data, so that the next one reads them from the store.
-    pub fn evict(&mut self, access: &Access) {
+    pub(crate) fn evict(&mut self, access: &Access) {
         access.used.iter().for_each(|id| self.remove(*id));
     }
 
     /// Allows the failed reads to be tried again, and evicts unused entries. Call it after each input.
-    pub fn sweep(&mut self, now: Time) {
+    pub(crate) fn sweep(&mut self, now: Time) {
         self.failed.clear();
         if now < self.next_sweep {
             return;
@@ -409,7 +414,7 @@ impl ObjectCache {
         self.bytes = self.entries.values().map(|entry| entry.bytes.len() + ENTRY_BYTES).sum();
     }
 
-    pub fn deadline(&self) -> Time {
+    pub(crate) fn deadline(&self) -> Time {
         if self.entries.is_empty() { Time::MAX } else { self.next_sweep }
     }
 

@@ -54,34 +54,34 @@ pub(crate) struct Catalog {
 
 impl Catalog {
     /// Returns the segments of a partition, or `None` while they are being loaded.
-    pub fn of(&self, key: PartitionKey) -> Option<&[RemoteSegment]> {
+    pub(crate) fn of(&self, key: PartitionKey) -> Option<&[RemoteSegment]> {
         let is_loaded = self.is_loaded[self.stored_in(key)? as usize];
         is_loaded.then(|| self.segments.get(&key).map_or(&[][..], Vec::as_slice))
     }
 
     /// Returns both tiers of a partition's `log`, or `None` while its segments are being loaded.
-    pub fn tier<'a>(&'a self, key: PartitionKey, log: &'a Log) -> Option<Tier<'a>> {
+    pub(crate) fn tier<'a>(&'a self, key: PartitionKey, log: &'a Log) -> Option<Tier<'a>> {
         Some(Tier { log, segments: self.of(key)?, deleted_to: self.deleted_to.get(&key).copied().unwrap_or(0) })
     }
 
-    pub fn all(&self) -> impl Iterator<Item = &RemoteSegment> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &RemoteSegment> {
         self.segments.values().flatten()
     }
 
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         !self.is_loaded.is_empty() && !self.is_loaded.contains(&false)
     }
 
-    pub fn keys(&self) -> impl Iterator<Item = PartitionKey> {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = PartitionKey> {
         self.segments.keys().copied()
     }
 
-    pub fn get(&self, key: PartitionKey, id: Uuid) -> Option<&RemoteSegment> {
+    pub(crate) fn get(&self, key: PartitionKey, id: Uuid) -> Option<&RemoteSegment> {
         self.segments.get(&key)?.iter().rfind(|segment| segment.id == id)
     }
 
     /// Returns the partition of the topic that has the records of `key` (`RemoteLogMetadataTopicPartitioner`).
-    pub fn stored_in(&self, key: PartitionKey) -> Option<i32> {
+    pub(crate) fn stored_in(&self, key: PartitionKey) -> Option<i32> {
         let id = u128::from_be_bytes(key.topic_id.0);
         let of_long = |half: u64| (half ^ (half >> 32)) as i32;
         // Java's `Objects.hash`.
@@ -92,7 +92,7 @@ impl Catalog {
 
     /// Applies a record of the topic. Like Kafka, this ignores an invalid change of state, which makes duplicates
     /// harmless. Returns `None` if the record is malformed or of an unknown type.
-    pub fn replay(&mut self, record: &Record) -> Option<()> {
+    pub(crate) fn replay(&mut self, record: &Record) -> Option<()> {
         let mut reader = Reader::new(record.value.as_ref()?);
         match (reader.uvarint().ok()?, reader.uvarint().ok()?, reader.uvarint().ok()?) {
             (FRAME_VERSION, SEGMENT_RECORD, 0) => {

@@ -93,12 +93,12 @@ pub(crate) fn is_unchecked(ctx: &Ctx) -> bool {
 }
 
 impl StoreIdentity {
-    pub fn new(node: NodeId, proposal: Uuid) -> Self {
+    pub(crate) fn new(node: NodeId, proposal: Uuid) -> Self {
         Self { node, proposal, is_wanted: false, running: None, last: None, has_news: false }
     }
 
     /// Returns the result of a check that started at `since` or later. Without one, requests it and returns `None`.
-    pub fn confirm(&mut self, ctx: &Ctx, since: Time) -> Option<Result<(), String>> {
+    pub(crate) fn confirm(&mut self, ctx: &Ctx, since: Time) -> Option<Result<(), String>> {
         assert!(since <= ctx.now.mono, "a check that starts now serves every caller");
         if is_unchecked(ctx) {
             return Some(Ok(()));
@@ -111,7 +111,7 @@ impl StoreIdentity {
     }
 
     /// Starts a requested check, and continues one that waits for the catalog.
-    pub fn advance(&mut self, ctx: &mut Ctx, catalog: &Catalog, history: &History) {
+    pub(crate) fn advance(&mut self, ctx: &mut Ctx, catalog: &Catalog, history: &History) {
         if self.running.is_none() && self.is_wanted {
             self.is_wanted = false;
             self.running = Some((ctx.now.mono, Step::Loading));
@@ -134,7 +134,7 @@ impl StoreIdentity {
     }
 
     /// Notes the result of an operation on the store, if it is part of the running check.
-    pub fn complete(&mut self, ctx: &mut Ctx, catalog: &Catalog, done: Token, result: &RemoteResult) {
+    pub(crate) fn complete(&mut self, ctx: &mut Ctx, catalog: &Catalog, done: Token, result: &RemoteResult) {
         let Some((_, step)) = &mut self.running else { return };
         match step {
             Step::Sampling { id, pending, found, total } => {
@@ -169,7 +169,7 @@ impl StoreIdentity {
     }
 
     /// Returns the record of the store's ID if it is due. The caller reports the outcome to [`Self::written`].
-    pub fn take_record(&mut self, ctx: &Ctx) -> Option<Outgoing> {
+    pub(crate) fn take_record(&mut self, ctx: &Ctx) -> Option<Outgoing> {
         let Some((_, Step::Recording { id, send_at })) = &mut self.running else { return None };
         if *send_at > ctx.now.mono {
             return None;
@@ -179,7 +179,7 @@ impl StoreIdentity {
         Some(Outgoing { id: *id, partition: catalog::STORE_PARTITION, value, metadata_offset: -1 })
     }
 
-    pub fn written(&mut self, now: Time, record: Uuid, is_acknowledged: bool) {
+    pub(crate) fn written(&mut self, now: Time, record: Uuid, is_acknowledged: bool) {
         if let Some((_, Step::Recording { id, send_at })) = &mut self.running
             && *id == record
         {
@@ -187,7 +187,7 @@ impl StoreIdentity {
         }
     }
 
-    pub fn deadline(&self) -> Time {
+    pub(crate) fn deadline(&self) -> Time {
         match &self.running {
             _ if self.has_news => Time::ZERO,
             Some((started, Step::Loading)) => started.plus_ms(RECORD_WAIT_MS),

@@ -95,7 +95,7 @@ pub(crate) enum Operation {
 }
 
 impl Operation {
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Copy => "copy",
             Self::Read => "read",
@@ -107,13 +107,13 @@ impl Operation {
     }
 
     /// Returns the event that reports a failure of this operation.
-    pub fn failed(self, partition: &TopicPartition, error: &str) -> EventKind {
+    pub(crate) fn failed(self, partition: &TopicPartition, error: &str) -> EventKind {
         TieredChange::Failed { operation: self.name().into(), error: error.into() }.of(partition)
     }
 }
 
 impl RemoteLogManager {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(crate) fn new(config: &NodeConfig) -> Self {
         // The IDs of segments and stores must differ between brokers and between their incarnations.
         let incarnation = u128::from_be_bytes(config.incarnation_id.0);
         let seed = child_seed(config.seed ^ (incarnation >> 64) as u64 ^ incarnation as u64, config.node_id.0 as u64);
@@ -133,7 +133,7 @@ impl RemoteLogManager {
     }
 
     /// Reads the broker's settings, most of which can change at run time.
-    pub fn configure(&mut self, image: &MetadataImage, config: &NodeConfig) {
+    pub(crate) fn configure(&mut self, image: &MetadataImage, config: &NodeConfig) {
         let layers = Layers::of(image, config);
         let number = |key: &str| layers.number(key).unwrap_or(1).max(1) as u64;
         self.settings = Settings {
@@ -153,18 +153,18 @@ impl RemoteLogManager {
     }
 
     /// Returns the records for `__remote_log_metadata` that are due. Report the outcome of each to [`Self::written`].
-    pub fn take_records(&mut self, ctx: &Ctx) -> Vec<Outgoing> {
+    pub(crate) fn take_records(&mut self, ctx: &Ctx) -> Vec<Outgoing> {
         let mut records = self.tasks.take_records(ctx, &self.catalog);
         records.extend(self.store.take_record(ctx));
         records
     }
 
-    pub fn written(&mut self, now: Time, record: &Outgoing, is_acknowledged: bool) {
+    pub(crate) fn written(&mut self, now: Time, record: &Outgoing, is_acknowledged: bool) {
         self.tasks.written(now, record.id, is_acknowledged);
         self.store.written(now, record.id, is_acknowledged);
     }
 
-    pub fn deadline(&self) -> Time {
+    pub(crate) fn deadline(&self) -> Time {
         self.next_scan.min(self.cache.deadline()).min(self.tasks.deadline()).min(self.store.deadline())
     }
 }

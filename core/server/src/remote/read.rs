@@ -50,7 +50,7 @@ pub(crate) struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     /// Returns the batches from the one that contains the first offset of `demand`.
-    pub fn records(&mut self, disk: &dyn Disk, demand: &Demand) -> Result<RemoteRecords, Stop> {
+    pub(crate) fn records(&mut self, disk: &dyn Disk, demand: &Demand) -> Result<RemoteRecords, Stop> {
         let mut offset = demand.offsets.start;
         while offset < self.tier.log.local_log_start_offset() {
             let (segment, agreed_end) = self.find(offset)?;
@@ -85,7 +85,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the first record before the local log whose timestamp is at least `timestamp`.
-    pub fn offset_for_timestamp(&mut self, timestamp: i64) -> Result<Option<TimestampOffset>, Stop> {
+    pub(crate) fn offset_for_timestamp(&mut self, timestamp: i64) -> Result<Option<TimestampOffset>, Stop> {
         let mut offset = self.tier.log.log_start_offset();
         while offset < self.tier.log.local_log_start_offset() {
             let (segment, agreed_end) = self.find(offset)?;
@@ -100,7 +100,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the leader epochs and the producer state at the end of `segment`.
-    pub fn state_after(&mut self, segment: &RemoteSegment) -> Result<RemoteState, Stop> {
+    pub(crate) fn state_after(&mut self, segment: &RemoteSegment) -> Result<RemoteState, Stop> {
         let epochs = self.cache.index(segment, Object::LeaderEpochs, self.access);
         let snapshot = self.cache.index(segment, Object::ProducerSnapshot, self.access);
         if snapshot == Err(Stop::Failed) {

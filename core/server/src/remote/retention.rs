@@ -13,7 +13,7 @@ use super::{RemoteSegment, Tier};
 impl<'a> Tier<'a> {
     /// Returns the first offset that has not been deleted from both tiers. A new leader's log start offset can be
     /// lower, if its predecessor deleted segments just before it failed (`RemoteLogManager.findLogStartOffset`).
-    pub fn first_offset(self) -> i64 {
+    pub(crate) fn first_offset(self) -> i64 {
         let start = self.log.log_start_offset();
         // A crash can undo a move of the log start offset, but not the removal of the epochs before it.
         let start = self.log.epochs().entries().first().map_or(start, |(_, known_from)| start.max(*known_from));
@@ -24,7 +24,7 @@ impl<'a> Tier<'a> {
 
     /// Returns the first offsets of the log that have left the disk, but that the catalog neither lists nor knows to be
     /// deleted. They show that records of `__remote_log_metadata` are missing.
-    pub fn unlisted(self) -> Option<Range<i64>> {
+    pub(crate) fn unlisted(self) -> Option<Range<i64>> {
         self.gap_from(self.first_offset().max(self.deleted_to))
     }
 
@@ -42,14 +42,14 @@ impl<'a> Tier<'a> {
 
     /// Returns the finished segments that have none of the log's records, although the log start offset has not passed
     /// them. They are from before an unclean election, or from a log that is missing.
-    pub fn unaccounted(self) -> impl Iterator<Item = &'a RemoteSegment> {
+    pub(crate) fn unaccounted(self) -> impl Iterator<Item = &'a RemoteSegment> {
         let current = self.segments.iter().filter(move |it| it.end_offset >= self.log.log_start_offset());
         current.filter(move |it| it.is_readable() && it.agreed_end(self.log) == it.start_offset)
     }
 
     /// Returns the log start offset that `retention.ms` and `retention.bytes` allow. The size of the log counts each
     /// record once, whether it is local, remote or both.
-    pub fn retained_from(self, high_watermark: i64, now_ms: i64) -> i64 {
+    pub(crate) fn retained_from(self, high_watermark: i64, now_ms: i64) -> i64 {
         let limits = (self.log.config().retention_ms, self.log.config().retention_bytes);
         bug!(RemoteRetentionUsesLocal => limits = self.log.config().local_retention());
         let (retention_ms, retention_bytes) = limits;
@@ -79,7 +79,7 @@ impl<'a> Tier<'a> {
     /// A finished segment of a diverged leader epoch stays until the log start offset passes it, as in Kafka, because
     /// another unclean election may bring its epoch back. One from before the log's first epoch also stays, until it
     /// expires, because the log that has its epoch may return.
-    pub fn garbage(
+    pub(crate) fn garbage(
         self,
         now_ms: i64,
         may_delete: &dyn Fn(&RemoteSegment) -> bool,

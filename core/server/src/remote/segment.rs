@@ -47,7 +47,7 @@ pub(crate) enum Object {
 }
 
 impl Object {
-    pub fn extension(self) -> &'static str {
+    pub(crate) fn extension(self) -> &'static str {
         match self {
             Self::OffsetIndex => "index",
             Self::TimeIndex => "timeindex",
@@ -123,14 +123,14 @@ pub(crate) struct Tier<'a> {
 
 impl<'a> Tier<'a> {
     /// Returns a readable segment that has the log's record at `offset`, and the end of its agreement with the log.
-    pub fn find(self, offset: i64) -> Option<(&'a RemoteSegment, i64)> {
+    pub(crate) fn find(self, offset: i64) -> Option<(&'a RemoteSegment, i64)> {
         let before = &self.segments[..self.segments.partition_point(|segment| segment.start_offset <= offset)];
         let candidates = before.iter().rev().filter(|segment| segment.is_readable() && offset <= segment.end_offset);
         candidates.map(|segment| (segment, segment.agreed_end(self.log))).find(|(_, end)| offset < *end)
     }
 
     /// Returns the segments that cover the log from `offset` on without a gap, as [`Self::find`] does.
-    pub fn chain(self, offset: i64) -> impl Iterator<Item = (&'a RemoteSegment, i64)> {
+    pub(crate) fn chain(self, offset: i64) -> impl Iterator<Item = (&'a RemoteSegment, i64)> {
         std::iter::successors(self.find(offset), move |(_, end)| self.find(*end))
     }
 
@@ -138,7 +138,7 @@ impl<'a> Tier<'a> {
     ///
     /// It is the end of a segment that the log has completely, because a follower can start only from such a segment.
     /// After an unclean election, the leader therefore copies again what it shares with a diverged one.
-    pub fn highest_offset(self) -> i64 {
+    pub(crate) fn highest_offset(self) -> i64 {
         let local_start = self.log.local_log_start_offset();
         match self.chain(local_start).filter(|(segment, end)| *end > segment.end_offset).last() {
             Some((_, end)) => end - 1,
@@ -149,7 +149,7 @@ impl<'a> Tier<'a> {
 
     /// Whether a follower that lacks the local log's first record can start from the end of a remote segment. That is
     /// not so if the only segment that reaches the local log diverges from it later.
-    pub fn can_start_follower(self) -> bool {
+    pub(crate) fn can_start_follower(self) -> bool {
         let local_start = self.log.local_log_start_offset();
         let mut reaching = self.segments.iter().rev().filter(|it| it.is_readable() && it.end_offset + 1 >= local_start);
         local_start == self.log.log_start_offset() || reaching.any(|it| it.agreed_end(self.log) > it.end_offset)

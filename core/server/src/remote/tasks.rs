@@ -112,7 +112,7 @@ pub(crate) struct Outgoing {
 }
 
 impl Tasks {
-    pub fn new(config: &NodeConfig, seed: u64) -> Self {
+    pub(crate) fn new(config: &NodeConfig, seed: u64) -> Self {
         Self {
             node: config.node_id,
             rng: fastrand::Rng::with_seed(seed),
@@ -128,7 +128,7 @@ impl Tasks {
     }
 
     /// Returns the next partition for which a copy may start now.
-    pub fn next_to_copy(&mut self, now: Time) -> Option<PartitionKey> {
+    pub(crate) fn next_to_copy(&mut self, now: Time) -> Option<PartitionKey> {
         self.throttled_until = Time::MAX;
         while !self.to_copy.is_empty() && self.count(Operation::Copy) < self.max_copies {
             if self.quota.measure(now) {
@@ -143,7 +143,7 @@ impl Tasks {
     }
 
     /// Returns the next partition for which a deletion may start now.
-    pub fn next_to_delete(&mut self) -> Option<PartitionKey> {
+    pub(crate) fn next_to_delete(&mut self) -> Option<PartitionKey> {
         while self.count(Operation::Delete) < self.max_deletions {
             let key = self.to_delete.pop_front()?;
             if !self.is_running(key, Operation::Delete) {
@@ -153,11 +153,11 @@ impl Tasks {
         None
     }
 
-    pub fn is_working_on(&self, id: Uuid) -> bool {
+    pub(crate) fn is_working_on(&self, id: Uuid) -> bool {
         self.running.iter().any(|task| task.segment.id == id)
     }
 
-    pub fn start_copy(
+    pub(crate) fn start_copy(
         &mut self,
         ctx: &mut Ctx,
         shared: &mut Shared,
@@ -189,7 +189,7 @@ impl Tasks {
         self.start(ctx, shared, Some(partition), Task { segment, deletes: None, queued_at: self.queued_at, step });
     }
 
-    pub fn start_deletion(
+    pub(crate) fn start_deletion(
         &mut self,
         ctx: &mut Ctx,
         shared: &mut Shared,
@@ -216,7 +216,7 @@ impl Tasks {
     }
 
     /// Notes the result of a put or a delete.
-    pub fn complete(&mut self, token: Token, result: &RemoteResult) {
+    pub(crate) fn complete(&mut self, token: Token, result: &RemoteResult) {
         for task in &mut self.running {
             if let Step::Storing { pending, error } = &mut task.step
                 && pending.contains(&token)
@@ -235,7 +235,7 @@ impl Tasks {
 
     /// Takes each task as far as the catalog and the store allow. A partition's next task follows a successful one at
     /// once, and a failed one after `remote.log.manager.task.interval.ms`.
-    pub fn advance(&mut self, ctx: &mut Ctx, shared: &mut Shared, partitions: &mut Partitions) {
+    pub(crate) fn advance(&mut self, ctx: &mut Ctx, shared: &mut Shared, partitions: &mut Partitions) {
         self.running.retain_mut(|task| {
             let key = task.segment.partition;
             let Some(has_succeeded) = task.advance(ctx, shared, partitions.get_mut(&key)) else { return true };
@@ -251,7 +251,7 @@ impl Tasks {
     }
 
     /// Returns the records that are due. The caller reports the outcome of each to [`Self::written`].
-    pub fn take_records(&mut self, ctx: &Ctx, catalog: &Catalog) -> Vec<Outgoing> {
+    pub(crate) fn take_records(&mut self, ctx: &Ctx, catalog: &Catalog) -> Vec<Outgoing> {
         let mut due = Vec::new();
         for Task { segment, step, .. } in &mut self.running {
             if let Step::Recording { state, send_at, .. } = step
@@ -269,7 +269,7 @@ impl Tasks {
         due
     }
 
-    pub fn written(&mut self, now: Time, segment: Uuid, is_acknowledged: bool) {
+    pub(crate) fn written(&mut self, now: Time, segment: Uuid, is_acknowledged: bool) {
         for task in self.running.iter_mut().filter(|task| task.segment.id == segment) {
             if let Step::Recording { send_at, .. } = &mut task.step {
                 *send_at = resend_at(now, is_acknowledged).min(*send_at);
@@ -277,7 +277,7 @@ impl Tasks {
         }
     }
 
-    pub fn deadline(&self) -> Time {
+    pub(crate) fn deadline(&self) -> Time {
         let of = |task: &Task| match task.step {
             Step::Recording { send_at, until, .. } => send_at.min(until),
             Step::Confirming { .. } | Step::Storing { .. } => Time::MAX,

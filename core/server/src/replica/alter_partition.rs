@@ -30,7 +30,7 @@ use crate::metadata::{
 const RETRY_MS: u64 = 50;
 
 #[derive(Clone, Debug, Default)]
-pub struct AlterPartitionManager {
+pub(crate) struct AlterPartitionManager {
     /// Partitions with an ISR change that has not been sent yet.
     waiting: SortedSet<PartitionKey>,
     /// The ISR change proposed for each partition in the AlterPartition request in flight. `None` if no request is in
@@ -48,11 +48,11 @@ struct IsrProposal {
 }
 
 impl AlterPartitionManager {
-    pub fn cancel(&mut self, key: PartitionKey) {
+    pub(crate) fn cancel(&mut self, key: PartitionKey) {
         self.waiting.remove(&key);
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         self.not_before.filter(|_| !self.waiting.is_empty())
     }
 }
@@ -101,7 +101,7 @@ impl ReplicaManager {
     }
 
     /// Returns the next AlterPartition request, if changes are pending and no request is in flight or backing off.
-    pub fn next_alter_partition_request(&mut self, now: Time) -> Option<AlterPartitionRequest> {
+    pub(crate) fn next_alter_partition_request(&mut self, now: Time) -> Option<AlterPartitionRequest> {
         let questions = &mut self.alter_partition;
         if questions.proposed.is_some()
             || questions.waiting.is_empty()
@@ -146,7 +146,7 @@ impl ReplicaManager {
     /// Handles the controller's response to the AlterPartition request in flight, and applies each partition's result.
     /// `result` is `Err` if the request failed without a response. If a proposed ISR change got no result and is still
     /// pending, it is sent again.
-    pub fn handle_alter_partition_response(
+    pub(crate) fn handle_alter_partition_response(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,

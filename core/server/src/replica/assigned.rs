@@ -33,7 +33,12 @@ pub(super) enum ChangeKind {
 impl ReplicaManager {
     /// Queues the partitions in `keys`, whose metadata has changed. [`Self::catch_up`] later applies the changes to
     /// this broker's replicas.
-    pub fn enqueue_changes(&mut self, ctx: &Ctx, image: &MetadataImage, keys: impl IntoIterator<Item = PartitionKey>) {
+    pub(crate) fn enqueue_changes(
+        &mut self,
+        ctx: &Ctx,
+        image: &MetadataImage,
+        keys: impl IntoIterator<Item = PartitionKey>,
+    ) {
         let fate = |key: &PartitionKey| match image.partition_by_id(key.topic_id, key.partition) {
             Some(_) => ChangeKind::There,
             None => ChangeKind::Gone,

@@ -249,7 +249,7 @@ impl ReplicaManager {
 
     /// Handles the result of the log cleaner's background job `token`, and continues or aborts the compaction. Does
     /// nothing if the running compaction is not waiting for that job.
-    pub fn job_done(&mut self, ctx: &mut Ctx, token: Token, result: JobResult) {
+    pub(crate) fn job_done(&mut self, ctx: &mut Ctx, token: Token, result: JobResult) {
         let Some(mut running) = self.cleaner.running.take_if(|running| running.job == Some(token)) else { return };
         let Some(partition) = self.partitions.get(&running.key) else { return };
         ctx.out.because(running.cause);

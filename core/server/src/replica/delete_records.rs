@@ -128,7 +128,7 @@ impl ReplicaManager {
         }
         let low = self.low_watermark(image, key);
         let ids = self.purgatory.waiting_for_deletion(key);
-        let done = self.purgatory.decide_some_deletions(ids, |waiting, response| {
+        let done = self.purgatory.decide_deletions(ids, |waiting, response| {
             let reached = low.is_err() || low.is_ok_and(|low| low >= waiting.required_offset);
             let decided = waiting.key == key && reached;
             if decided {

@@ -37,7 +37,7 @@ pub(super) enum CheckpointCause {
 /// The log flushes in progress, by partition. A flush consists of several disk syncs; `tokens` maps each pending sync
 /// to its partition.
 #[derive(Clone, Debug, Default)]
-pub struct Flushes {
+pub(crate) struct Flushes {
     tokens: SortedMap<Token, PartitionKey>,
     open: SortedMap<PartitionKey, PendingFlush>,
 }
@@ -161,13 +161,13 @@ impl ReplicaManager {
 
     /// Starts syncing the log of every online replica to disk, in preparation for shutdown. `is_flushing` returns true
     /// until the syncs have completed.
-    pub fn flush_all(&mut self, ctx: &mut Ctx) {
+    pub(crate) fn flush_all(&mut self, ctx: &mut Ctx) {
         self.flushes.open.values_mut().for_each(|open| open.is_repeated = true);
         let keys: Vec<PartitionKey> = self.partitions.values().filter(|p| p.offline.is_none()).map(|p| p.key).collect();
         keys.into_iter().for_each(|key| self.flush(ctx, key));
     }
 
-    pub fn is_flushing(&self) -> bool {
+    pub(crate) fn is_flushing(&self) -> bool {
         !self.flushes.open.is_empty()
     }
 
@@ -189,10 +189,6 @@ impl ReplicaManager {
         }
         let unconfirmed = flush.targets.len() + others.len();
         self.flushes.open.insert(key, PendingFlush { flush, unconfirmed, failed: None, is_repeated: false });
-    }
-
-    pub fn owns_token(&self, token: Token) -> bool {
-        self.flushes.tokens.contains_key(&token)
     }
 
     /// Handles a completed disk sync of a log flush or of the log cleaner. When all syncs of a flush are done, advances

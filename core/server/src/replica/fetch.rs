@@ -87,7 +87,7 @@ impl PartitionRead {
 impl ReplicaManager {
     /// Finds or creates the fetch session (KIP-227) for a Fetch request. `asker` describes the client or follower that
     /// sent it. Returns the session's context and the partitions to read, or an error that fails the whole request.
-    pub fn new_fetch_context(
+    pub(crate) fn new_fetch_context(
         &mut self,
         request: FetchRequest,
         asker: Requester,
@@ -104,7 +104,7 @@ impl ReplicaManager {
         self.sessions.reauthorize(id, current);
     }
 
-    pub fn close_session(&mut self, id: i32) {
+    pub(crate) fn close_session(&mut self, id: i32) {
         self.sessions.close(id);
         self.apply_caught_up_times();
     }

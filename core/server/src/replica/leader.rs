@@ -27,7 +27,7 @@ pub struct Follower {
 impl Follower {
     /// Whether the follower is at the leader's log end offset, or was caught up within `lag_max_ms`
     /// (`Replica.isCaughtUp`).
-    pub fn is_caught_up(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
+    pub(crate) fn is_caught_up(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
 
@@ -47,7 +47,7 @@ impl Follower {
 
 /// The information about a follower that the leader takes from one partition entry of the follower's Fetch request.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct FollowerFetch {
+pub(crate) struct FollowerFetch {
     pub follower: NodeId,
     pub broker_epoch: i64,
     /// The next offset to fetch, which is the follower's log end offset.
@@ -83,7 +83,7 @@ pub struct Leadership {
 
 /// A function that returns a broker's epoch if the broker may be in an ISR: it is registered, not fenced and not
 /// shutting down. It returns `None` for any other broker.
-pub type ActiveEpoch<'a> = &'a dyn Fn(NodeId) -> Option<i64>;
+pub(crate) type ActiveEpoch<'a> = &'a dyn Fn(NodeId) -> Option<i64>;
 
 impl Leadership {
     /// Creates the leader's state for a new leader epoch (`Replica.resetReplicaState`). `local` is this broker, and
@@ -145,7 +145,7 @@ impl Leadership {
         }
     }
 
-    pub fn followers(&self) -> impl Iterator<Item = (NodeId, &Follower)> {
+    pub(crate) fn followers(&self) -> impl Iterator<Item = (NodeId, &Follower)> {
         self.followers.iter().map(|(&id, f)| (id, f))
     }
 
@@ -155,7 +155,7 @@ impl Leadership {
 
     /// Returns the ISR, including a replica whose addition or removal the controller has not yet confirmed. A record on
     /// all of these replicas is safe whatever the controller decides (KIP-497).
-    pub fn maximal_isr(&self) -> &[NodeId] {
+    pub(crate) fn maximal_isr(&self) -> &[NodeId] {
         match &self.pending {
             Some(PendingIsr { isr, change: IsrChange::Expand { .. } }) => isr,
             Some(PendingIsr { isr, .. }) if bug!(ShrinkAtOnce) => isr,
@@ -165,7 +165,7 @@ impl Leadership {
 
     /// Records a follower fetch (`Replica.updateFetchStateOrThrow`). Returns whether the follower's log end offset
     /// moved, or `None` if the node is not a replica or its broker epoch is stale.
-    pub fn update_fetch_state(&mut self, fetch: FollowerFetch, leader_end: i64, now: Time) -> Option<bool> {
+    pub(crate) fn update_fetch_state(&mut self, fetch: FollowerFetch, leader_end: i64, now: Time) -> Option<bool> {
         let f = self.followers.get_mut(&fetch.follower)?;
         // A fetch from an older incarnation must not count for the current one (KIP-903).
         if f.broker_epoch.is_some_and(|known| fetch.broker_epoch != -1 && fetch.broker_epoch < known) {
@@ -195,7 +195,7 @@ impl Leadership {
 
     /// Whether follower `id` is in the ISR and has fetched up to the leader's log end offset, `leader_end`. The
     /// `broker_epoch` from the follower's request must also match the recorded one, unless it is -1.
-    pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
+    pub(crate) fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
                 f.log_end_offset == Some(leader_end) && (broker_epoch == -1 || f.broker_epoch == Some(broker_epoch))
@@ -204,7 +204,7 @@ impl Leadership {
 
     /// Records that follower `id` was still caught up at the time `until`. This makes up for fetches in a fetch
     /// session, which skip an idle partition and so do not advance the last caught-up time.
-    pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
+    pub(crate) fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
             f.last_caught_up = f.last_caught_up.max(Some(until));
@@ -216,7 +216,7 @@ impl Leadership {
     ///
     /// This is the lowest log end offset in the ISR. A follower outside the ISR also counts if it is eligible to join
     /// and was caught up within `lag_max_ms`.
-    pub fn replicated_to(
+    pub(crate) fn replicated_to(
         &self,
         leader_end: i64,
         min_isr: usize,
@@ -243,14 +243,14 @@ impl Leadership {
 
     /// Returns the lowest log start offset among this leader (`own_log_start`) and the followers for which `is_alive`
     /// returns true. The result is -1 if one of those followers has not fetched yet.
-    pub fn low_watermark(&self, own_log_start: i64, is_alive: impl Fn(NodeId) -> bool) -> i64 {
+    pub(crate) fn low_watermark(&self, own_log_start: i64, is_alive: impl Fn(NodeId) -> bool) -> i64 {
         let alive = self.followers.iter().filter(|(id, _)| is_alive(**id));
         alive.map(|(_, follower)| follower.log_start_offset).fold(own_log_start, i64::min)
     }
 
     /// Returns the enlarged ISR to propose to the controller if follower `id` has caught up and is eligible to join.
     /// Returns `None` otherwise, or while another ISR change is pending (`Partition.needsExpandIsr`).
-    pub fn expansion(&self, id: NodeId, high_watermark: i64, active: ActiveEpoch) -> Option<PendingIsr> {
+    pub(crate) fn expansion(&self, id: NodeId, high_watermark: i64, active: ActiveEpoch) -> Option<PendingIsr> {
         if self.pending.is_some() || self.isr.contains(&id) {
             return None;
         }
@@ -269,7 +269,7 @@ impl Leadership {
     /// Returns the reduced ISR to propose to the controller, without the followers that have lagged for more than
     /// `lag_max_ms`. Returns `None` if there are none, or while another ISR change is pending
     /// (`Partition.needsShrinkIsr`).
-    pub fn shrinkage(&self, local: NodeId, leader_end: i64, now: Time, lag_max_ms: u64) -> Option<PendingIsr> {
+    pub(crate) fn shrinkage(&self, local: NodeId, leader_end: i64, now: Time, lag_max_ms: u64) -> Option<PendingIsr> {
         if bug!(LaggardStays) {
             return None;
         }
@@ -291,7 +291,7 @@ impl Leadership {
 
     /// Pairs each broker in `isr` with its broker epoch, or -1 if unknown, as AlterPartition v3 requires (KIP-903).
     /// `local` and `local_epoch` are this leader's own id and broker epoch.
-    pub fn with_epochs(&self, isr: &[NodeId], local: NodeId, local_epoch: i64) -> Vec<(NodeId, i64)> {
+    pub(crate) fn with_epochs(&self, isr: &[NodeId], local: NodeId, local_epoch: i64) -> Vec<(NodeId, i64)> {
         let epoch = |id| {
             if id == local { local_epoch } else { self.followers.get(&id).and_then(|f| f.broker_epoch).unwrap_or(-1) }
         };

@@ -119,7 +119,7 @@ pub struct ReplicaManager {
 /// A Produce, Fetch or DeleteRecords response that the replica manager has completed, with the handle on which the
 /// broker must send it.
 #[derive(Clone, Debug)]
-pub enum CompletedResponse {
+pub(crate) enum CompletedResponse {
     Produce(Reply, ProduceResponse),
     Fetch(Reply, FetchResponse),
     DeleteRecords(Reply, DeleteRecordsResponse),
@@ -213,7 +213,7 @@ impl ReplicaManager {
 
     /// Reloads the settings of this broker's replicas of `topic` from the metadata `image`, after a config change. If
     /// `topic` is `None`, reloads the settings of all replicas.
-    pub fn reconfigure(&mut self, ctx: &mut Ctx, image: &MetadataImage, topic: Option<&str>) {
+    pub(crate) fn reconfigure(&mut self, ctx: &mut Ctx, image: &MetadataImage, topic: Option<&str>) {
         self.moves.next_step = self.moves.next_step.min(ctx.now.mono.plus_ms(CHECK_INTERVAL_MS));
         self.leader_quota.configure(Side::Leader, image, &self.config, topic);
         self.follower_quota.configure(Side::Follower, image, &self.config, topic);
@@ -261,7 +261,7 @@ impl ReplicaManager {
 
     /// Returns the partition's (leader id, leader epoch) according to the metadata image, or `None` if the partition
     /// does not exist. The id is -1 if it has no leader.
-    pub fn current_leader(&self, image: &MetadataImage, key: PartitionKey) -> Option<(i32, i32)> {
+    pub(crate) fn current_leader(&self, image: &MetadataImage, key: PartitionKey) -> Option<(i32, i32)> {
         let known = image.partition_by_id(key.topic_id, key.partition)?;
         Some((known.leader, known.leader_epoch))
     }
@@ -328,7 +328,7 @@ impl ReplicaManager {
 
     /// Responds to the delayed Produce, Fetch and DeleteRecords requests that can complete because their partitions
     /// have changed. Call it after handling each input.
-    pub fn complete_delayed_requests(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub(crate) fn complete_delayed_requests(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         self.resume_flushed(ctx, image);
         while let Some((key, cause)) = self.dirty.pop_first() {
             ctx.out.because(cause);
@@ -367,7 +367,7 @@ impl ReplicaManager {
 
     /// Removes and returns the completed Produce, Fetch and DeleteRecords responses, oldest first, for the broker to
     /// send.
-    pub fn take_responses(&mut self) -> Vec<CompletedResponse> {
+    pub(crate) fn take_responses(&mut self) -> Vec<CompletedResponse> {
         std::mem::take(&mut self.responses)
     }
 
@@ -451,7 +451,7 @@ impl ReplicaManager {
     }
 
     /// Drops the delayed request of a closed client connection.
-    pub fn handle_disconnect(&mut self, conn: ConnId) {
+    pub(crate) fn handle_disconnect(&mut self, conn: ConnId) {
         self.purgatory.cancel(conn);
         self.loads.cancel(conn);
         self.flush_policy.produces.cancel(conn);
@@ -486,7 +486,7 @@ impl ReplicaManager {
 
     /// Whether every log in an online directory is usable: none failed to open, and none was taken offline by a disk
     /// error.
-    pub fn is_healthy(&self) -> bool {
+    pub(crate) fn is_healthy(&self) -> bool {
         self.broken.is_empty() && self.offline.is_empty()
     }
 
@@ -498,11 +498,11 @@ impl ReplicaManager {
         self.partitions.get(&key)
     }
 
-    pub fn purgatory(&self) -> &Purgatory {
+    pub(crate) fn purgatory(&self) -> &Purgatory {
         &self.purgatory
     }
 
-    pub fn sessions(&self) -> &Sessions {
+    pub(crate) fn sessions(&self) -> &Sessions {
         &self.sessions
     }
 }

@@ -26,13 +26,13 @@ pub mod partition;
 pub mod partitions;
 
 pub(crate) mod loads;
-pub mod purgatory;
+pub(crate) mod purgatory;
 pub mod session;
 
 pub(crate) mod log_dir;
-pub mod manager;
+pub(crate) mod manager;
 
-pub mod alter_partition;
+pub(crate) mod alter_partition;
 mod assigned;
 mod cleaner;
 mod comparison;
@@ -52,7 +52,7 @@ mod placement;
 pub mod produce;
 pub(crate) mod refill;
 mod replayed;
-pub mod selector;
+pub(crate) mod selector;
 mod set_aside;
 mod stats;
 mod strays;
@@ -70,9 +70,6 @@ pub struct PartitionKey {
     pub topic_id: Uuid,
     pub partition: i32,
 }
-
-/// The name of the broker's default listener, used unless the `listeners` config names another.
-pub const LISTENER: &str = lab_protocol::config::DEFAULT_LISTENER;
 
 /// Returns the id, host, port and rack of each distinct broker in `leaders`, using its address on `listener`. Responses
 /// include these so that clients can find a partition's new leader (KIP-951).

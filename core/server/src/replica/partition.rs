@@ -169,21 +169,21 @@ impl Partition {
         }
     }
 
-    pub fn leadership_mut(&mut self) -> Option<&mut Leadership> {
+    pub(crate) fn leadership_mut(&mut self) -> Option<&mut Leadership> {
         match &mut self.role {
             Role::Leader(leadership) => Some(leadership),
             Role::Follower => None,
         }
     }
 
-    pub fn effective_min_isr(&self) -> usize {
+    pub(crate) fn effective_min_isr(&self) -> usize {
         self.settings.effective_min_isr(self.registration.replicas.len())
     }
 
     /// Compares the leader epoch in a request with this replica's (`Partition.checkCurrentLeaderEpoch`). Fails with
     /// FENCED_LEADER_EPOCH if the request's epoch is older, and with UNKNOWN_LEADER_EPOCH if it is newer. The value -1,
     /// sent by clients that do not track epochs, is always accepted.
-    pub fn check_epoch(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
+    pub(crate) fn check_epoch(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
         match current_leader_epoch {
             -1 => Ok(()),
             e if e < self.leader_epoch() => Err(ErrorCode::FencedLeaderEpoch),
@@ -195,14 +195,14 @@ impl Partition {
     /// Returns this replica's leader state, for a request that only the leader may serve
     /// (`Partition.localLogWithEpochOrThrow`). Fails if the replica is offline, if the request's `current_leader_epoch`
     /// does not match, or if the replica is not the leader. The checks run in that order, as in Kafka.
-    pub fn check_leader(&self, current_leader_epoch: i32) -> Result<&Leadership, ErrorCode> {
+    pub(crate) fn check_leader(&self, current_leader_epoch: i32) -> Result<&Leadership, ErrorCode> {
         self.check_local(current_leader_epoch)?;
         self.leadership().ok_or(ErrorCode::NotLeaderOrFollower)
     }
 
     /// Checks that this replica is online and that the request's `current_leader_epoch` is valid (see `check_epoch`).
     /// The replica need not be the leader, so this suits requests that followers also serve.
-    pub fn check_local(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
+    pub(crate) fn check_local(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
         if self.offline.is_some() {
             return Err(ErrorCode::KafkaStorageError);
         }
@@ -281,7 +281,7 @@ impl Partition {
 
     /// Advances a leader's high watermark to the offset that its in-sync replicas have reached. Returns whether it
     /// moved.
-    pub fn advance_as_leader(&mut self, ctx: &mut Ctx, lag_max_ms: u64, active: ActiveEpoch) -> bool {
+    pub(crate) fn advance_as_leader(&mut self, ctx: &mut Ctx, lag_max_ms: u64, active: ActiveEpoch) -> bool {
         let leader_end = self.log.log_end_offset();
         let min_isr = self.effective_min_isr();
         let Role::Leader(leadership) = &self.role else { return false };
@@ -296,7 +296,7 @@ impl Partition {
 
     /// Advances a follower's high watermark to the leader's, capped at the local log end offset. Returns whether it
     /// moved (`ReplicaFetcherThread.processPartitionData`).
-    pub fn advance_as_follower(&mut self, ctx: &mut Ctx, leader_high_watermark: i64) -> bool {
+    pub(crate) fn advance_as_follower(&mut self, ctx: &mut Ctx, leader_high_watermark: i64) -> bool {
         bug!(HighWatermarkOfFollower => leader_high_watermark = i64::MAX);
         self.raise_high_watermark(ctx, leader_high_watermark.min(self.log.log_end_offset()), false)
     }
@@ -318,7 +318,7 @@ impl Partition {
 
     /// Records a follower's progress from its fetch request. Returns whether that follower's log end offset changed, or
     /// `None` if this replica is not the leader or the sender is not one of its current followers.
-    pub fn note_follower_fetch(&mut self, ctx: &mut Ctx, fetch: FollowerFetch) -> Option<bool> {
+    pub(crate) fn note_follower_fetch(&mut self, ctx: &mut Ctx, fetch: FollowerFetch) -> Option<bool> {
         let leader_end = self.log.log_end_offset();
         let leadership = self.leadership_mut()?;
         let was = leadership.follower(fetch.follower)?.log_end_offset;
@@ -389,7 +389,7 @@ impl Partition {
 
     /// Empties the log and restarts it at `offset`. A follower does this when its leader has already deleted the next
     /// records that the follower needs. The closure `why` returns the reason to show in the logged event.
-    pub fn truncate_fully_and_start_at(
+    pub(crate) fn truncate_fully_and_start_at(
         &mut self,
         ctx: &mut Ctx,
         offset: i64,
@@ -428,7 +428,7 @@ impl Partition {
 
     /// Raises the high watermark to at least the log start offset. Called after records were deleted from the start of
     /// the log.
-    pub fn log_start_moved(&mut self) {
+    pub(crate) fn log_start_moved(&mut self) {
         self.high_watermark = self.high_watermark.max(self.log.log_start_offset());
     }
 

@@ -103,7 +103,7 @@ thread_local! {
 }
 
 #[inline(always)]
-pub fn count_access() {
+pub(crate) fn count_access() {
     if IS_CHECKED {
         ACCESSES.set(ACCESSES.get() + 1);
     }
@@ -117,7 +117,7 @@ pub fn access_count() -> u64 {
 
 /// Runs `check` only in a checked build, and without increasing `access_count`.
 #[inline(always)]
-pub fn uncounted(check: impl FnOnce()) {
+pub(crate) fn uncounted(check: impl FnOnce()) {
     work::debug_check(|| {
         let before = access_count();
         check();

@@ -36,7 +36,7 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-pub const ACKS_ALL: i16 = -1;
+pub(crate) const ACKS_ALL: i16 = -1;
 
 /// A Produce request that is ready to append: each partition has been looked up, and has either a batch or the error to
 /// return.
@@ -84,7 +84,7 @@ pub struct PlannedBatch {
 impl PlannedBatch {
     /// Wraps a record batch that this broker built itself, such as a transaction marker, for appending. The batch skips
     /// the record validation that client batches get, so the append checks only the producer state.
-    pub fn of_own(bytes: &Bytes, origin: Origin) -> Self {
+    pub(crate) fn of_own(bytes: &Bytes, origin: Origin) -> Self {
         let checked = Some(ValidBatch::of_own(bytes, origin).map_err(Rejection::from));
         Self { bytes: bytes.clone(), checked, guard: None }
     }
@@ -171,7 +171,7 @@ impl ReplicaManager {
 
     /// Appends a batch from the group or transaction coordinator to partition `key`. Applies the checks of `acks=all`,
     /// but does not wait for replication. The batch is committed once the high watermark reaches the returned offset.
-    pub fn append_own(
+    pub(crate) fn append_own(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -293,7 +293,7 @@ impl ReplicaManager {
     ///
     /// Returns the verification guard (a token that permits the later append) and the partition's name. Returns `None`
     /// if the transaction is already ongoing in this partition, or if this broker is not the leader.
-    pub fn verify_transaction(
+    pub(crate) fn verify_transaction(
         &mut self,
         key: PartitionKey,
         (producer_id, producer_epoch, base_sequence): (i64, i16, i32),
@@ -309,7 +309,7 @@ impl ReplicaManager {
 
     /// Returns the local replica of partition `key` if this broker is its leader, and otherwise the error for the
     /// client, such as `NOT_LEADER_OR_FOLLOWER`.
-    pub fn leading(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, Rejection> {
+    pub(crate) fn leading(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, Rejection> {
         let reject = |error: ErrorCode| Rejection::new(error, error.message());
         let partition = self.find(image, key).map_err(reject)?;
         partition.check_leader(-1).map_err(reject)?;

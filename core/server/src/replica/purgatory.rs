@@ -23,7 +23,7 @@ use super::{
 
 /// An acks=all produce whose records are in the leader's log and not yet on every in-sync replica.
 #[derive(Clone, Debug)]
-pub struct ParkedProduce {
+pub(crate) struct ParkedProduce {
     pub reply: Reply,
     pub deadline: Time,
     pub version: i16,
@@ -35,7 +35,7 @@ pub struct ParkedProduce {
 /// A partition whose replication a delayed Produce request is waiting for. `topic_index` and `partition_index` locate
 /// the partition's entry in the response.
 #[derive(Clone, Debug)]
-pub struct WaitingPartition {
+pub(crate) struct WaitingPartition {
     pub key: PartitionKey,
     pub name: TopicPartition,
     /// The offset that the partition's high watermark must reach.
@@ -46,7 +46,7 @@ pub struct WaitingPartition {
 
 /// A Fetch request that is delayed until enough records are available or `deadline` passes.
 #[derive(Clone, Debug)]
-pub struct ParkedFetch {
+pub(crate) struct ParkedFetch {
     pub reply: Reply,
     pub deadline: Time,
     pub plan: FetchPlan,
@@ -54,7 +54,7 @@ pub struct ParkedFetch {
 
 /// A DeleteRecords request that is waiting for every live replica to advance its log start offset.
 #[derive(Clone, Debug)]
-pub struct ParkedDeletion {
+pub(crate) struct ParkedDeletion {
     pub reply: Reply,
     pub deadline: Time,
     /// The response being built. The results of the partitions in `waiting` are not final yet.
@@ -65,7 +65,7 @@ pub struct ParkedDeletion {
 /// A partition whose replicas a delayed DeleteRecords request is waiting for. `topic_index` and `partition_index`
 /// locate the partition's entry in the response.
 #[derive(Clone, Debug)]
-pub struct WaitingDeletion {
+pub(crate) struct WaitingDeletion {
     pub key: PartitionKey,
     /// The log start offset that every live replica must reach.
     pub required_offset: i64,
@@ -75,14 +75,14 @@ pub struct WaitingDeletion {
 
 /// A delayed request that has timed out.
 #[derive(Clone, Debug)]
-pub enum Expired {
+pub(crate) enum Expired {
     Produce(ParkedProduce),
     Fetch(ParkedFetch),
     Deletion(ParkedDeletion),
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Purgatory {
+pub(crate) struct Purgatory {
     last_id: u64,
     produces: SortedMap<u64, ParkedProduce>,
     fetches: SortedMap<u64, ParkedFetch>,
@@ -107,7 +107,7 @@ pub struct Purgatory {
 }
 
 impl Purgatory {
-    pub fn park_produce(&mut self, parked: ParkedProduce) {
+    pub(crate) fn park_produce(&mut self, parked: ParkedProduce) {
         let id = self.admit(parked.reply.conn, parked.deadline);
         for w in &parked.waiting {
             self.until_high_watermark.insert((w.key, w.required_offset, id));
@@ -115,7 +115,7 @@ impl Purgatory {
         self.produces.insert(id, parked);
     }
 
-    pub fn park_fetch(&mut self, parked: ParkedFetch) {
+    pub(crate) fn park_fetch(&mut self, parked: ParkedFetch) {
         let id = self.admit(parked.reply.conn, parked.deadline);
         self.until_data.extend(parked.plan.keys().map(|(key, at)| ((key, id), at)));
         if parked.plan.session.incremental {
@@ -130,7 +130,7 @@ impl Purgatory {
 
     /// Adds the partition `planned` to the delayed fetch of the fetch session with id `session`. Does nothing if that
     /// session has no delayed fetch.
-    pub fn join(&mut self, session: i32, planned: PlannedPartition) {
+    pub(crate) fn join(&mut self, session: i32, planned: PlannedPartition) {
         if let Some((id, parked)) = self.by_session.get(&session).and_then(|id| Some((*id, self.fetches.get_mut(id)?)))
             && let Ok(key) = planned.key
         {
@@ -139,7 +139,7 @@ impl Purgatory {
         }
     }
 
-    pub fn park_deletion(&mut self, parked: ParkedDeletion) {
+    pub(crate) fn park_deletion(&mut self, parked: ParkedDeletion) {
         let id = self.admit(parked.reply.conn, parked.deadline);
         self.until_deleted.extend(parked.waiting.iter().map(|waiting| (waiting.key, id)));
         self.deletions.insert(id, parked);
@@ -155,7 +155,7 @@ impl Purgatory {
 
     /// Returns the ids of the delayed Produce requests whose records in partition `key` are now below `high_watermark`.
     /// Each id is returned only once, so the caller must call `decide` for each to end its wait on this partition.
-    pub fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
+    pub(crate) fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
         let mut reached = Vec::new();
         while let Some(&(k, required, id)) = self.until_high_watermark.range((key, i64::MIN, 0)..).next() {
             if k != key || required > high_watermark {
@@ -168,7 +168,7 @@ impl Purgatory {
     }
 
     /// Whether any delayed Produce request is waiting for the high watermark of partition `key` to advance.
-    pub fn has_produces(&self, key: PartitionKey) -> bool {
+    pub(crate) fn has_produces(&self, key: PartitionKey) -> bool {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
@@ -176,7 +176,7 @@ impl Purgatory {
     /// `decide` then writes that partition's result into the response.
     ///
     /// Removes and returns the request if it has nothing left to wait for.
-    pub fn decide(
+    pub(crate) fn decide(
         &mut self,
         id: u64,
         key: PartitionKey,
@@ -195,19 +195,8 @@ impl Purgatory {
         if waiting.is_empty() { self.take_produce(id) } else { None }
     }
 
-    pub fn has_deletions(&self) -> bool {
+    pub(crate) fn has_deletions(&self) -> bool {
         !self.deletions.is_empty()
-    }
-
-    /// Removes and returns the delayed DeleteRecords requests that no longer wait for any partition.
-    ///
-    /// `decide` is called for each partition that a request is still waiting for. If that partition's wait is over,
-    /// `decide` must write its result into the response and return true.
-    pub fn decide_deletions(
-        &mut self,
-        decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
-    ) -> Vec<ParkedDeletion> {
-        self.decide_some_deletions(self.deletions.keys().copied().collect(), decide)
     }
 
     /// Returns the ids of the delayed DeleteRecords requests that wait for partition `key`, oldest first.
@@ -215,8 +204,11 @@ impl Purgatory {
         self.until_deleted.range((key, 0)..=(key, u64::MAX)).map(|(_, id)| *id).collect()
     }
 
-    /// Like [`Self::decide_deletions`], for the requests with the given `ids`.
-    pub(super) fn decide_some_deletions(
+    /// Removes and returns those of the delayed DeleteRecords requests `ids` that no longer wait for any partition.
+    ///
+    /// `decide` is called for each partition that a request is still waiting for. If that partition's wait is over,
+    /// `decide` must write its result into the response and return true.
+    pub(super) fn decide_deletions(
         &mut self,
         ids: Vec<u64>,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
@@ -249,11 +241,11 @@ impl Purgatory {
 
     /// Returns the delayed fetches that wait on partition `key`, oldest first. Each is given as (request id, position
     /// of the partition in that fetch's partition list).
-    pub fn waiting_for_data(&self, key: PartitionKey) -> Vec<(u64, usize)> {
+    pub(crate) fn waiting_for_data(&self, key: PartitionKey) -> Vec<(u64, usize)> {
         self.until_data.range((key, 0)..=(key, u64::MAX)).map(|(&(_, id), &at)| (id, at)).collect()
     }
 
-    pub fn fetch(&self, id: u64) -> Option<&ParkedFetch> {
+    pub(crate) fn fetch(&self, id: u64) -> Option<&ParkedFetch> {
         self.fetches.get(&id)
     }
 
@@ -275,7 +267,7 @@ impl Purgatory {
         self.take_fetch(*self.by_conn.get(&conn)?)
     }
 
-    pub fn take_fetch(&mut self, id: u64) -> Option<ParkedFetch> {
+    pub(crate) fn take_fetch(&mut self, id: u64) -> Option<ParkedFetch> {
         let parked = self.fetches.remove(&id)?;
         if let Some(reads) = &parked.plan.remote_reads {
             for token in reads {
@@ -306,7 +298,7 @@ impl Purgatory {
 
     /// Drops the delayed request of the closed connection `conn`, without a response. Records that a delayed Produce
     /// request has already appended stay in the log.
-    pub fn cancel(&mut self, conn: ConnId) {
+    pub(crate) fn cancel(&mut self, conn: ConnId) {
         if let Some(&id) = self.by_conn.get(&conn) {
             self.take_fetch(id);
             self.take_produce(id);
@@ -315,7 +307,7 @@ impl Purgatory {
     }
 
     /// Removes and returns one request whose deadline has passed.
-    pub fn expire(&mut self, now: Time) -> Option<Expired> {
+    pub(crate) fn expire(&mut self, now: Time) -> Option<Expired> {
         let &(deadline, id) = self.deadlines.first()?;
         if deadline > now {
             return None;
@@ -329,19 +321,19 @@ impl Purgatory {
         self.take_deletion(id).map(Expired::Deletion)
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         self.deadlines.first().map(|&(deadline, _)| deadline)
     }
 
-    pub fn produces(&self) -> impl Iterator<Item = &ParkedProduce> {
+    pub(crate) fn produces(&self) -> impl Iterator<Item = &ParkedProduce> {
         self.produces.values()
     }
 
-    pub fn deletions(&self) -> impl Iterator<Item = &ParkedDeletion> {
+    pub(crate) fn deletions(&self) -> impl Iterator<Item = &ParkedDeletion> {
         self.deletions.values()
     }
 
-    pub fn fetches(&self) -> impl Iterator<Item = &ParkedFetch> {
+    pub(crate) fn fetches(&self) -> impl Iterator<Item = &ParkedFetch> {
         self.fetches.values()
     }
 }

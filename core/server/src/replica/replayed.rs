@@ -43,12 +43,12 @@ pub(super) struct Removal {
 
 impl Replayed {
     /// Whether a record explains that the metadata has no tiered topic with this ID.
-    pub fn may_untier(&self, disk: &dyn Disk, topic_id: Uuid) -> bool {
+    pub(crate) fn may_untier(&self, disk: &dyn Disk, topic_id: Uuid) -> bool {
         self.untiered.contains(&topic_id) || !disk.has_safeguards()
     }
 
     /// Returns the evidence for deleting a log of replica `key`, whose latest leader epoch is `last_epoch`.
-    pub fn evidence(&self, key: PartitionKey, last_epoch: Option<i32>) -> Option<Evidence> {
+    pub(super) fn evidence(&self, key: PartitionKey, last_epoch: Option<i32>) -> Option<Evidence> {
         // A later epoch shows that the replica was assigned again, in records that the metadata has lost.
         let removal = self.removals.get(&key).filter(|removal| last_epoch <= Some(removal.leader_epoch));
         removal.map(|removal| removal.evidence).or(bug!(AbsentTopicDeleted).then_some(Evidence::TopicDeleted))

@@ -79,7 +79,7 @@ impl Settings {
     }
 
     /// `min.insync.replicas`, capped at the number of replicas.
-    pub fn effective_min_isr(&self, replicas: usize) -> usize {
+    pub(crate) fn effective_min_isr(&self, replicas: usize) -> usize {
         self.min_insync_replicas.min(replicas)
     }
 }

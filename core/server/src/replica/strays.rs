@@ -40,7 +40,7 @@ impl ReplicaManager {
 
     /// Deletes or sets aside the logs found at startup whose partitions are not assigned to this broker. Call it only
     /// after the whole metadata log has been read.
-    pub fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub(crate) fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         self.remove_unassigned(ctx, image);
 
         self.is_starting = false;

@@ -39,7 +39,7 @@ const WITHOUT_REMOTE_STORAGE: &str = "the topic has remote.storage.enable=true, 
 
 impl ReplicaManager {
     /// Returns the partition's segments in remote storage, as far as this broker knows them.
-    pub fn remote_segments(&self, key: PartitionKey) -> &[RemoteSegment] {
+    pub(crate) fn remote_segments(&self, key: PartitionKey) -> &[RemoteSegment] {
         self.remote.as_ref().and_then(|remote| remote.catalog.of(key)).unwrap_or_default()
     }
 

@@ -21,7 +21,7 @@ use super::{
 impl SharePartition {
     /// Applies all of a member's acknowledgements or none. `batches` must be well-formed and in order. Returns whether
     /// the request on `conn` must wait for a write.
-    pub fn acknowledge(
+    pub(crate) fn acknowledge(
         &mut self,
         ctx: &mut Ctx,
         conn: ConnId,
@@ -110,13 +110,13 @@ impl SharePartition {
     }
 
     /// Releases the records whose lock has expired.
-    pub fn expire_locks(&mut self, ctx: &mut Ctx, settings: &ShareSettings) {
+    pub(crate) fn expire_locks(&mut self, ctx: &mut Ctx, settings: &ShareSettings) {
         let now = ctx.now.mono;
         self.release(ctx, ShareOutcome::LockExpired, settings, |lock| lock.ends <= now);
     }
 
     /// Releases the records of a member whose share session has ended.
-    pub fn release_member(&mut self, ctx: &mut Ctx, member: &str, settings: &ShareSettings) {
+    pub(crate) fn release_member(&mut self, ctx: &mut Ctx, member: &str, settings: &ShareSettings) {
         self.release(ctx, ShareOutcome::SessionClosed, settings, |lock| lock.holder.member == member);
     }
 

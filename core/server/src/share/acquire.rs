@@ -32,12 +32,12 @@ pub(crate) struct Demand {
 
 impl SharePartition {
     /// Returns the offset beyond which no batch can be needed to acquire `max_records` records.
-    pub fn reach(&self, max_records: i64) -> i64 {
+    pub(crate) fn reach(&self, max_records: i64) -> i64 {
         self.end_offset.saturating_add(max_records)
     }
 
     /// Archives the available records below `offset`, which retention or compaction has removed.
-    pub fn archive_below(&mut self, offset: i64) {
+    pub(crate) fn archive_below(&mut self, offset: i64) {
         if offset > self.start_offset {
             self.extend_to(offset, DeliveryState::Available);
             self.archive(self.start_offset, offset);
@@ -46,7 +46,7 @@ impl SharePartition {
     }
 
     /// Acquires available records in `spans`, which are the log's batches from the fetch offset on.
-    pub fn acquire(
+    pub(crate) fn acquire(
         &mut self,
         ctx: &mut Ctx,
         holder: &Arc<Holder>,

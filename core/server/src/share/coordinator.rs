@@ -74,7 +74,7 @@ pub(crate) enum Effect {
 pub(crate) struct PruneTimer;
 
 impl Shard {
-    pub fn execute(&self, env: &mut Env, ticket: Ticket, key: &ShareKey, operation: &StateOperation) {
+    pub(crate) fn execute(&self, env: &mut Env, ticket: Ticket, key: &ShareKey, operation: &StateOperation) {
         match self.decide(env, key, operation) {
             Ok((record, state)) => env.append(record.into_iter().collect(), Some(Effect::Answer(ticket, Ok(state)))),
             Err(error) => env.emit(Effect::Answer(ticket, Err(error))),
@@ -174,7 +174,7 @@ impl Shard {
         }
     }
 
-    pub fn topics_deleted(&self, env: &mut Env, deleted: &[(String, Uuid)]) {
+    pub(crate) fn topics_deleted(&self, env: &mut Env, deleted: &[(String, Uuid)]) {
         for key in self.states.keys().filter(|key| deleted.iter().any(|(_, id)| *id == key.partition.topic_id)) {
             env.append(vec![StateRecord::Snapshot(key.clone(), None)], None);
         }
@@ -188,7 +188,7 @@ impl Shard {
         first_needed
     }
 
-    pub fn views<'a>(&'a self, image: &'a MetadataImage) -> impl Iterator<Item = SharePartitionView> + 'a {
+    pub(crate) fn views<'a>(&'a self, image: &'a MetadataImage) -> impl Iterator<Item = SharePartitionView> + 'a {
         self.states.iter().filter_map(|(key, Entry { state, .. })| {
             let ranges = state.state_batches.iter().map(|batch| ShareRangeView {
                 first: batch.first_offset,

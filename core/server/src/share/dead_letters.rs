@@ -110,7 +110,7 @@ pub(crate) struct Source<'a> {
 impl Source<'_> {
     /// Returns a batch with one dead letter for each of the first offsets of `ranges`, and their number. The batch is
     /// as large as `max.message.bytes` of the dead-letter `topic` allows.
-    pub fn batch(
+    pub(crate) fn batch(
         &self,
         (image, node): (&MetadataImage, &NodeConfig),
         topic: &str,

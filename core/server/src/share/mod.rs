@@ -60,7 +60,7 @@ pub(crate) struct ShareKey {
 
 impl ShareKey {
     /// The text that is hashed to choose the key's partition of `__share_group_state`.
-    pub fn coordinator_key(&self) -> String {
+    pub(crate) fn coordinator_key(&self) -> String {
         format!("{}:{}:{}", self.group, self.partition.topic_id, self.partition.partition)
     }
 }

@@ -111,7 +111,7 @@ impl Range {
 
 impl SharePartition {
     /// Restores a share-partition from its `stored` state, whose start offset must be known.
-    pub fn new(group: &str, name: TopicPartition, leader_epoch: i32, stored: &ShareSnapshotValue) -> Self {
+    pub(crate) fn new(group: &str, name: TopicPartition, leader_epoch: i32, stored: &ShareSnapshotValue) -> Self {
         assert!(stored.start_offset >= 0, "{name} has no start offset for share group {group}");
         let mut partition = Self {
             group: group.to_owned(),
@@ -189,7 +189,7 @@ impl SharePartition {
     }
 
     /// Returns the offset from which to read next, or `None` if the limit of records in flight is reached.
-    pub fn fetch_offset(&self, max_locks: i64) -> Option<i64> {
+    pub(crate) fn fetch_offset(&self, max_locks: i64) -> Option<i64> {
         if bug!(ShareRecordAcquiredTwice) && self.next_expiry.is_some() {
             return Some(self.start_offset);
         }
@@ -197,35 +197,35 @@ impl SharePartition {
         self.next_available.or((self.end_offset - self.start_offset < max_locks).then_some(self.end_offset))
     }
 
-    pub fn start_offset(&self) -> i64 {
+    pub(crate) fn start_offset(&self) -> i64 {
         self.start_offset
     }
 
-    pub fn has_records_in_flight(&self) -> bool {
+    pub(crate) fn has_records_in_flight(&self) -> bool {
         !self.ranges.is_empty()
     }
 
-    pub fn next_expiry(&self) -> Option<Time> {
+    pub(crate) fn next_expiry(&self) -> Option<Time> {
         self.next_expiry
     }
 
-    pub fn name(&self) -> &TopicPartition {
+    pub(crate) fn name(&self) -> &TopicPartition {
         &self.name
     }
 
     /// Whether a change has yet to be stored, or a dead letter to be written.
-    pub fn is_writing(&self) -> bool {
+    pub(crate) fn is_writing(&self) -> bool {
         self.in_flight.is_some() || !self.queued.batches.is_empty() || !self.archiving.is_empty()
     }
 
     /// Returns the records whose dead letters are due, in order. Each must be passed to [`Self::finish_archiving`].
-    pub fn take_archiving(&mut self) -> Vec<Archiving> {
+    pub(crate) fn take_archiving(&mut self) -> Vec<Archiving> {
         self.archiving.sort_unstable_by_key(|range| range.first);
         std::mem::take(&mut self.archiving)
     }
 
     /// Archives the records from `first` to `last`, whose dead letters have been written or have failed.
-    pub fn finish_archiving(&mut self, first: i64, last: i64) {
+    pub(crate) fn finish_archiving(&mut self, first: i64, last: i64) {
         self.split_at(first);
         self.split_at(last + 1);
         for (first, range) in self.ranges.range_mut(first..=last) {
@@ -238,7 +238,7 @@ impl SharePartition {
     }
 
     /// Returns the next write for the share coordinator, if there are changes and none is in flight.
-    pub fn start_write(&mut self) -> Option<StateOperation> {
+    pub(crate) fn start_write(&mut self) -> Option<StateOperation> {
         if self.in_flight.is_some() || self.queued.batches.is_empty() {
             return None;
         }
@@ -263,7 +263,7 @@ impl SharePartition {
     }
 
     /// Applies the acknowledgements of the write in flight, or drops them if it failed. Returns the waiting connections.
-    pub fn finish_write(&mut self, ctx: &mut Ctx, is_stored: bool) -> Vec<ConnId> {
+    pub(crate) fn finish_write(&mut self, ctx: &mut Ctx, is_stored: bool) -> Vec<ConnId> {
         let Some(write) = self.in_flight.take() else { return Vec::new() };
         bug!(ShareFailedWriteApplied => is_stored = true);
         let written = self
@@ -280,7 +280,7 @@ impl SharePartition {
     }
 
     /// Returns the connections that are waiting for a write, when the share-partition is dropped.
-    pub fn into_waiters(self) -> impl Iterator<Item = ConnId> {
+    pub(crate) fn into_waiters(self) -> impl Iterator<Item = ConnId> {
         self.in_flight.into_iter().chain([self.queued]).flat_map(|write| write.waiters)
     }
 
@@ -322,7 +322,7 @@ impl SharePartition {
         })
     }
 
-    pub fn view(&self) -> SharePartitionView {
+    pub(crate) fn view(&self) -> SharePartitionView {
         let ranges = self.ranges.iter().map(|(&first, range)| ShareRangeView {
             first,
             last: range.last,

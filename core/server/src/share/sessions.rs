@@ -28,7 +28,7 @@ pub(crate) struct ShareSession {
 
 impl ShareSessions {
     /// Starts a session, replacing the member's previous one. The member keeps its acquired records.
-    pub fn open(
+    pub(crate) fn open(
         &mut self,
         key: &SessionKey,
         conn: ConnId,
@@ -47,7 +47,7 @@ impl ShareSessions {
     }
 
     /// Checks the epoch of a request in an existing session, and advances it.
-    pub fn advance(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut ShareSession, ErrorCode> {
+    pub(crate) fn advance(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut ShareSession, ErrorCode> {
         let session = self.sessions.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
         if epoch == session.next_epoch {
             session.next_epoch = epoch.checked_add(1).unwrap_or(1);
@@ -57,18 +57,18 @@ impl ShareSessions {
         Ok(session)
     }
 
-    pub fn get_mut(&mut self, key: &SessionKey) -> Option<&mut ShareSession> {
+    pub(crate) fn get_mut(&mut self, key: &SessionKey) -> Option<&mut ShareSession> {
         self.sessions.get_mut(key)
     }
 
-    pub fn close(&mut self, key: &SessionKey) {
+    pub(crate) fn close(&mut self, key: &SessionKey) {
         if let Some(session) = self.sessions.remove(key) {
             self.by_conn.remove(&(session.conn, key.clone()));
         }
     }
 
     /// Ends the sessions that were opened on `conn`, and returns their keys.
-    pub fn close_connection(&mut self, conn: ConnId) -> Vec<SessionKey> {
+    pub(crate) fn close_connection(&mut self, conn: ConnId) -> Vec<SessionKey> {
         let listed = self.by_conn.range((conn, SessionKey::default())..).take_while(|(other, _)| *other == conn);
         let keys: Vec<SessionKey> = listed.map(|(_, key)| key.clone()).collect();
         for key in &keys {
@@ -77,7 +77,7 @@ impl ShareSessions {
         keys
     }
 
-    pub fn has_group(&self, group: &str) -> bool {
+    pub(crate) fn has_group(&self, group: &str) -> bool {
         self.sessions.range((group.to_owned(), String::new())..).next().is_some_and(|((first, _), _)| first == group)
     }
 }

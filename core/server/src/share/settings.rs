@@ -32,7 +32,7 @@ pub(crate) enum OffsetReset {
 }
 
 impl ShareSettings {
-    pub fn of(image: &MetadataImage, node: &NodeConfig, group: &str) -> Self {
+    pub(crate) fn of(image: &MetadataImage, node: &NodeConfig, group: &str) -> Self {
         fn get<T: FromStr>(configs: &BTreeMap<String, String>, key: &str, default: T) -> T {
             configs.get(key).and_then(|value| value.trim().to_ascii_lowercase().parse().ok()).unwrap_or(default)
         }

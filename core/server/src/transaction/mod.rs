@@ -43,7 +43,7 @@ pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 
 /// The `transaction.version` level from which the producer epoch is bumped after every transaction (KIP-890). It is the
 /// highest supported level.
-pub const EPOCH_BUMP: i16 = 2;
+pub(crate) const EPOCH_BUMP: i16 = 2;
 
 /// A producer ID and its producer epoch, which together identify one instance of a producer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

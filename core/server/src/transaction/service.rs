@@ -60,7 +60,7 @@ impl TransactionCoordinator {
 
     /// Records that the partitions in `known` no longer need the transaction's commit or abort marker. Completes the
     /// transaction once no partition needs one.
-    pub fn handle_markers_written(
+    pub(crate) fn handle_markers_written(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,

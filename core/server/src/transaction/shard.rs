@@ -150,7 +150,7 @@ impl Shard {
     ///
     /// To ignore late responses, does nothing unless the current transaction of `id` is prepared and belongs to
     /// `producer`.
-    pub fn handle_markers_written(
+    pub(crate) fn handle_markers_written(
         &mut self,
         env: &mut Env,
         id: &str,

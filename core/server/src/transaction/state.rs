@@ -28,7 +28,7 @@ impl TransactionState {
     }
 
     /// Whether a transaction may move from the state `before` to this state (`TransactionState.validPreviousStates`).
-    pub fn may_follow(self, before: Self) -> bool {
+    pub(crate) fn may_follow(self, before: Self) -> bool {
         use TransactionState::{
             CompleteAbort, CompleteCommit, Dead, Empty, Ongoing, PrepareAbort, PrepareCommit, PrepareEpochFence,
         };
@@ -45,7 +45,7 @@ impl TransactionState {
 
     /// Whether the state is `PrepareCommit` or `PrepareAbort`: the transaction's outcome is decided, and its markers
     /// are being written.
-    pub fn is_prepared(self) -> bool {
+    pub(crate) fn is_prepared(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
     }
 }
@@ -94,7 +94,7 @@ impl Transaction {
 
     /// Whether the producer epoch has reached its limit, so that the producer needs a new ID instead of another bump.
     /// The limit is one below `i16::MAX`, which leaves the coordinator one last bump with which to fence the producer.
-    pub fn is_epoch_exhausted(epoch: i16) -> bool {
+    pub(crate) fn is_epoch_exhausted(epoch: i16) -> bool {
         epoch >= i16::MAX - 1
     }
 

@@ -14,7 +14,7 @@ const fn not_built(area: Area, text: &'static str) -> Simplification {
     Simplification { area, text, cause: Cause::NotBuilt }
 }
 
-pub const SIMPLIFICATIONS: &[Simplification] = &[
+pub(crate) const SIMPLIFICATIONS: &[Simplification] = &[
     choice(
         Area::Quorum,
         "A simulated node supports kraft.version 1 (KIP-853) only if its scenario sets kraft.version.",

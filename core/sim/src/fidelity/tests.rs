@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn missing_apis_are_not_served() {
-    let missing: String = of_area(Area::Missing).collect();
+    let missing: String = in_area(Area::Missing).map(|it| it.text).collect();
     let named = ApiKey::ALL.iter().filter(|key| missing.split(|c: char| !c.is_alphanumeric()).any(|w| w == key.name()));
     for key in named {
         assert!(
@@ -17,8 +17,8 @@ fn missing_apis_are_not_served() {
 
 #[test]
 fn every_known_difference_has_a_reason() {
-    assert!(known_differences().count() > 0);
-    assert!(known_differences().all(|(apis, reason)| !apis.is_empty() && reason.ends_with('.')));
+    assert!(!response_differences().is_empty());
+    assert!(response_differences().iter().all(|it| !it.apis.is_empty() && it.text.ends_with('.')));
 }
 
 #[test]
@@ -33,5 +33,5 @@ fn rows_with_the_same_description_are_merged() {
 
 #[test]
 fn every_area_has_an_entry() {
-    assert!(Area::ALL.iter().all(|area| of_area(*area).next().is_some()));
+    assert!(Area::ALL.iter().all(|area| in_area(*area).next().is_some()));
 }

@@ -43,7 +43,7 @@ pub(super) fn check_depth(expr: &Expr) -> Result<(), GoalError> {
 pub(super) struct Budget(Arc<AtomicUsize>);
 
 impl Budget {
-    pub fn spend(&self, work: usize) -> Result<(), GoalError> {
+    pub(crate) fn spend(&self, work: usize) -> Result<(), GoalError> {
         let spent = self.0.load(Ordering::Relaxed).saturating_add(work);
         self.0.store(spent, Ordering::Relaxed);
         if spent > MAX_WORK {

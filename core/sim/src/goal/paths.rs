@@ -53,21 +53,21 @@ pub(super) struct PropertyArgs<'a> {
 impl PropertyArgs<'_> {
     /// Returns the first argument passed to a property in a goal expression, as text. For example, returns `orders` for
     /// `t("orders")`. Returns an empty string if there is no argument.
-    pub fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         self.args.first().map(ToString::to_string).unwrap_or_default()
     }
 
-    pub fn int(&self, i: usize) -> Option<i64> {
+    pub(crate) fn int(&self, i: usize) -> Option<i64> {
         self.args.get(i).and_then(Value::as_int)
     }
 
-    pub fn node(&self, i: usize) -> Option<NodeId> {
+    pub(super) fn node(&self, i: usize) -> Option<NodeId> {
         self.int(i)?.try_into().ok().map(NodeId)
     }
 
     /// Returns the partition named by the first two arguments of a call in a goal expression, such as `owner("orders",
     /// 0)`. They are a topic name and a partition index. Returns `None` if the index is missing or is not an `i32`.
-    pub fn partition(&self) -> Option<TopicPartition> {
+    pub(super) fn partition(&self) -> Option<TopicPartition> {
         Some(TopicPartition::new(self.text(), self.int(1)?.try_into().ok()?))
     }
 }
@@ -75,7 +75,7 @@ impl PropertyArgs<'_> {
 impl<'a> Object<'a> {
     /// Converts this object to a plain value that expressions can compare or print. A broker becomes its id, and a
     /// topic, group or client its name. An object without a name, such as a replica, becomes `true`.
-    pub fn plain(self) -> Value {
+    pub(super) fn plain(self) -> Value {
         match self {
             Self::Plain(value) => value,
             Self::Brokers(view) => brokers(view).map(|n| n.id).collect::<Vec<_>>().into(),
@@ -132,7 +132,7 @@ impl<'a> Object<'a> {
 
     /// Returns the property `name`, or `Plain(Value::None)` if there is none. The name of a property with arguments
     /// ends in a parenthesis, as in `owner(`, and the arguments are in `call`.
-    pub fn property(self, name: &str, call: &PropertyArgs<'a>) -> Self {
+    pub(crate) fn property(self, name: &str, call: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));
         }
@@ -141,7 +141,7 @@ impl<'a> Object<'a> {
 
     /// Evaluates `self[index]` in a lesson's goal expression. On `brokers`, it yields the broker with that id; on a
     /// list, the item at that position. Yields the value `none` if there is no such element.
-    pub fn at(self, index: &Value) -> Self {
+    pub(super) fn at(self, index: &Value) -> Self {
         let found = match self {
             Self::Brokers(view) => {
                 brokers(view).find(|n| Some(i64::from(n.id.0)) == index.as_int()).map(|node| Self::Broker(view, node))
@@ -155,7 +155,7 @@ impl<'a> Object<'a> {
         Self::or_none(found)
     }
 
-    pub fn or_none(found: Option<Self>) -> Self {
+    pub(crate) fn or_none(found: Option<Self>) -> Self {
         found.unwrap_or(Self::Plain(Value::None))
     }
 }

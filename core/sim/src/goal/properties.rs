@@ -11,7 +11,7 @@ use super::{
 
 /// The static type of a goal expression, which determines the properties that can be accessed on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     /// The type of a value that has no properties, such as a number, string or list. Also used when the type is not
     /// known until evaluation, as for a variable.
     Value,

@@ -30,7 +30,7 @@ struct Stored {
 }
 
 impl StoredRecords {
-    pub fn observe(&mut self, view: &ClusterView) {
+    pub(super) fn observe(&mut self, view: &ClusterView) {
         for partition in view.headline().into_iter().map(|headline| headline.partition) {
             let Some(leader) = paths::leader(view, &partition) else { continue };
             let known = self.partitions.entry(partition.name).or_default();
@@ -45,18 +45,18 @@ impl StoredRecords {
     }
 
     /// Drops the records of an earlier topic with this name.
-    pub fn topic_created(&mut self, topic: &str) {
+    pub(crate) fn topic_created(&mut self, topic: &str) {
         self.partitions.retain(|name, _| name.topic != topic);
     }
 
     /// Drops the records that were first seen after `view`, which may belong to another branch of the run.
-    pub fn rewind(&mut self, view: &ClusterView) {
+    pub(super) fn rewind(&mut self, view: &ClusterView) {
         self.partitions.values_mut().for_each(|records| records.retain(|_, record| record.seen <= view.at));
         self.observe(view);
     }
 
     /// Returns the (offset, content) of each collected record that `leader` still has.
-    pub fn held_by(&self, leader: &ReplicaView) -> impl Iterator<Item = (i64, &Content)> {
+    pub(crate) fn held_by(&self, leader: &ReplicaView) -> impl Iterator<Item = (i64, &Content)> {
         let is_held = |(offset, record): &&(i64, Stored)| {
             let epoch = leader.epochs.iter().rfind(|(_, start)| start <= offset).map(|(epoch, _)| *epoch);
             let may_be_cleaned = leader.cleaned_to.is_some_and(|cleaned_to| *offset < cleaned_to);

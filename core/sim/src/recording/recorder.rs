@@ -81,7 +81,7 @@ impl<S: Sink> Recorder<S> {
         &self.sink
     }
 
-    pub fn into_sink(self) -> S {
+    pub(crate) fn into_sink(self) -> S {
         self.sink
     }
 

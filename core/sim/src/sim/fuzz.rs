@@ -156,7 +156,7 @@ pub const PIPELINES: &str = "pipelines,T3.aborts=25";
 
 /// The scenario texts with which the fuzzer tests consumer groups. They vary the assignor, the way of committing
 /// offsets and static membership, and are modelled on Kafka's console consumer and on typical applications.
-pub const GROUPS: [&str; 5] = [
+pub(crate) const GROUPS: [&str; 5] = [
     "groups",
     "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000",
     "groups,partition.assignment.strategy=range,commit=on-revoke",
@@ -276,17 +276,6 @@ pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     let _ = fuzz.inject_faults();
     let _ = fuzz.heal_and_converge(|_| false);
     Ok(fuzz.world.reach.take().map_or_else(Default::default, |reach| *reach))
-}
-
-/// Replays the fuzzer run for `seed` up to the simulated time `until`, and returns the simulation with its recorded
-/// events. Use it to investigate a violation or a panic.
-pub fn world_at(seed: u64, scenario: &str, until: Time) -> Result<World, String> {
-    let mut fuzz = Fuzz::new(seed, scenario, until)?;
-    if fuzz.inject_faults().is_some() {
-        // `run` reports the same violations.
-        let _ = fuzz.heal_and_converge(|_| false).and_then(|()| fuzz.survive_damage());
-    }
-    Ok(fuzz.world)
 }
 
 struct Fuzz {

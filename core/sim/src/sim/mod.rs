@@ -46,9 +46,10 @@ pub use history::History;
 use lab_runtime::trace::Event;
 pub use outcome::{MEASURES, Measure, Outcome};
 pub use scenario::{
-    Choice, Draft, GroupSpec, Line, Load, Scenario, ScenarioError, TopicSpec, Traffic, broker_endpoint,
-    controller_endpoint, parse_node, scenarios, settings, starts, write,
+    Choice, Draft, GroupSpec, Line, Load, Scenario, ScenarioError, TopicSpec, Traffic, broker_endpoint, scenarios,
+    settings, write,
 };
+pub(crate) use scenario::{controller_endpoint, parse_node, starts};
 pub use session::{LinkError, Session};
 pub use what_if::WhatIf;
 pub use world::{ExternalResponse, Halt, World};

@@ -58,13 +58,14 @@ use lab_runtime::{
     machine::Time,
     view::{Action, Preset},
 };
-pub use parts::parse_node;
+pub(crate) use parts::parse_node;
 
+pub(crate) use self::library::starts;
 use self::text::{Statement, statements};
 pub use self::{
     draft::Draft,
     groups::GroupSpec,
-    library::{scenarios, starts},
+    library::scenarios,
     lines::{Choice, Line, write},
     mirror::MirrorSpec,
     options::settings,
@@ -421,7 +422,7 @@ pub fn broker_endpoint(id: NodeId) -> Endpoint {
     Endpoint { host: format!("broker-{id}"), port: BROKER_PORT }
 }
 
-pub fn controller_endpoint(id: NodeId) -> Endpoint {
+pub(crate) fn controller_endpoint(id: NodeId) -> Endpoint {
     Endpoint { host: format!("controller-{id}"), port: 9093 }
 }
 

@@ -59,7 +59,7 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self {
             history: Checker::default(),
             acknowledged: 0,
@@ -72,7 +72,7 @@ impl Tally {
         }
     }
 
-    pub fn observe(&mut self, event: &Event, nodes: &[Node]) {
+    pub(super) fn observe(&mut self, event: &Event, nodes: &[Node]) {
         match &event.kind {
             // The totals are those of the primary cluster.
             _ if event.node == MirrorView::ID || is_backup_broker(event.node) => {}
@@ -130,7 +130,7 @@ impl Tally {
     }
 
     /// Shows the history checker the log of the partition's current leader, if that broker is running.
-    pub fn observe_log(&mut self, partition: PartitionId, nodes: &[Node]) {
+    pub(crate) fn observe_log(&mut self, partition: PartitionId, nodes: &[Node]) {
         let key = PartitionKey { topic_id: Uuid(partition.topic_id), partition: partition.index };
         let newest = nodes.iter().filter_map(broker).map(Broker::image).max_by_key(|image| image.offset());
         let image = newest.filter(|image| image.offset() >= self.metadata_offset && !key.topic_id.is_zero());

@@ -326,7 +326,7 @@ impl Timeline {
 
     /// Returns a copy of the simulation at time `at` in the branch with index `branch`, leaving the timeline unchanged.
     /// If the branch has not run that far, the copy runs on with no further actions.
-    pub fn world_of(&self, branch: usize, at: Time) -> Result<World, String> {
+    pub(crate) fn world_of(&self, branch: usize, at: Time) -> Result<World, String> {
         let mut other = self.clone();
         other.switch(branch, at)?;
         other.seek(at);
@@ -335,7 +335,7 @@ impl Timeline {
 
     /// Returns the simulated time at which the branches with the indexes `a` and `b` diverged, or `Time::MAX` if they
     /// are the same branch.
-    pub fn parted(&self, a: usize, b: usize) -> Time {
+    pub(crate) fn parted(&self, a: usize, b: usize) -> Time {
         // Lists a branch and its ancestors, each with the time until which the branch shares its history.
         let line = |mut branch: usize| {
             let mut line = vec![(branch, Time::MAX)];

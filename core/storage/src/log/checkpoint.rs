@@ -83,7 +83,7 @@ pub fn partition_metadata(dir: &str) -> String {
 
 /// Writes `topic_id` to the `partition.metadata` file in the partition directory `dir`. The file is not synced here,
 /// but later, together with the log's records.
-pub fn write_partition_metadata(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) -> DiskResult<()> {
+pub(crate) fn write_partition_metadata(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) -> DiskResult<()> {
     write_file(disk, &partition_metadata(dir), format!("version: 0\ntopic_id: {topic_id}").as_bytes(), false)
 }
 
@@ -97,13 +97,8 @@ pub fn read_partition_metadata(disk: &dyn Disk, dir: &str) -> Option<Uuid> {
     Uuid::parse(lines.next()?.strip_prefix("topic_id: ")?)
 }
 
-/// Writes the clean shutdown marker. The broker sends `broker_epoch` in its next registration, so that the controller
-/// knows that the shutdown was clean (KIP-966).
-pub fn write_clean_shutdown(disk: &mut dyn Disk, broker_epoch: i64) -> DiskResult<()> {
-    write_clean_shutdown_at(disk, CLEAN_SHUTDOWN, broker_epoch)
-}
-
-/// Like [`write_clean_shutdown`], for the marker at `path`.
+/// Writes the clean shutdown marker at `path`. The broker sends `broker_epoch` in its next registration, so that the
+/// controller knows that the shutdown was clean (KIP-966).
 pub fn write_clean_shutdown_at(disk: &mut dyn Disk, path: &str, broker_epoch: i64) -> DiskResult<()> {
     write_file(disk, path, format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}").as_bytes(), true)
 }

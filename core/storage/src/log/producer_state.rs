@@ -42,7 +42,7 @@ impl BatchMetadata {
     }
 
     /// Returns the sequence number of the batch's first record. Sequence numbers wrap from `i32::MAX` to 0.
-    pub fn first_sequence(&self) -> i32 {
+    pub(crate) fn first_sequence(&self) -> i32 {
         let first = i64::from(self.last_sequence) - i64::from(self.offset_delta);
         (if first < 0 { first + i64::from(i32::MAX) + 1 } else { first }) as i32
     }

@@ -69,7 +69,7 @@ impl From<AppendError> for Rejection {
 
 /// Returns the total size in bytes of the first record batch in `bytes`, or `None` if `bytes` ends before the batch
 /// does. Fails if the batch's length field or magic byte is invalid (`ByteBufferLogInputStream`).
-pub fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Rejection> {
+pub(crate) fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Rejection> {
     /// The smallest valid value of a batch's length field. It is the size of an empty record in the oldest message
     /// format, version 0.
     const MIN_BATCH_LEN: i32 = 14;

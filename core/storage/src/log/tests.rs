@@ -511,7 +511,7 @@ fn checkpoints_are_kafkas_files() {
     assert_eq!(checkpoint::read_partition_metadata(&disk, "a-10"), Some(id));
 
     assert_eq!(checkpoint::take_clean_shutdown(&mut disk).unwrap(), None);
-    checkpoint::write_clean_shutdown(&mut disk, 42).unwrap();
+    checkpoint::write_clean_shutdown_at(&mut disk, checkpoint::CLEAN_SHUTDOWN, 42).unwrap();
     assert_eq!(checkpoint::take_clean_shutdown(&mut disk).unwrap(), Some(42));
     assert_eq!(checkpoint::take_clean_shutdown(&mut disk).unwrap(), None);
 }

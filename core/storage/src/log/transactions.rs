@@ -41,23 +41,23 @@ pub(super) struct Transactions {
 }
 
 impl Transactions {
-    pub fn began(&mut self, producer_id: i64, first_offset: i64) {
+    pub(crate) fn began(&mut self, producer_id: i64, first_offset: i64) {
         self.ongoing.insert(first_offset, producer_id);
     }
 
-    pub fn ended(&mut self, completed: &CompletedTxn) {
+    pub(super) fn ended(&mut self, completed: &CompletedTxn) {
         self.ongoing.remove(&completed.first_offset);
         self.unreplicated.insert(completed.first_offset, completed.last_offset);
     }
 
     /// Returns the first offset of the oldest open transaction.
-    pub fn first_ongoing(&self) -> Option<i64> {
+    pub(crate) fn first_ongoing(&self) -> Option<i64> {
         self.ongoing.first_key_value().map(|(&first, _)| first)
     }
 
     /// Returns the first offset of the oldest unstable transaction, or `None` if there is none. A transaction is
     /// unstable while it is open, and until its commit or abort marker is below `high_watermark`.
-    pub fn first_unstable(&self, high_watermark: i64) -> Option<i64> {
+    pub(crate) fn first_unstable(&self, high_watermark: i64) -> Option<i64> {
         let is_early = bug!(MarkerCountsEarly);
         let unreplicated = self.unreplicated.iter().find(|&(_, &marker)| marker >= high_watermark && !is_early);
         unreplicated.map(|(&first, _)| first).into_iter().chain(self.first_ongoing()).min()
@@ -65,7 +65,7 @@ impl Transactions {
 
     /// Stops tracking the completed transactions whose marker is below `high_watermark`, so that they no longer hold
     /// back the last stable offset.
-    pub fn replicated_to(&mut self, high_watermark: i64) {
+    pub(super) fn replicated_to(&mut self, high_watermark: i64) {
         if !self.unreplicated.is_empty() {
             self.unreplicated.retain(|_, marker| *marker >= high_watermark);
         }
@@ -77,7 +77,7 @@ impl Transactions {
     ///
     /// `sequence` is the batch's first sequence number. `epoch_bump` is true if the producer bumps its epoch for each
     /// transaction.
-    pub fn verify(&mut self, producer_id: i64, producer_epoch: i16, sequence: i32, epoch_bump: bool) -> u64 {
+    pub(super) fn verify(&mut self, producer_id: i64, producer_epoch: i16, sequence: i32, epoch_bump: bool) -> u64 {
         let guard = self.last_guard + 1;
         let new = Verification { guard, producer_epoch, lowest_sequence: sequence, epoch_bump, unused_since_ms: None };
         let known = self.verifications.entry(producer_id).or_insert(new);
@@ -94,7 +94,7 @@ impl Transactions {
 
     /// Expires the verifications that have been unused for `expiration_ms`, which is `producer.id.expiration.ms`
     /// (`ProducerStateManager.removeExpiredProducers`). Rare calls only delay that.
-    pub fn expire_verifications(&mut self, now_ms: i64, expiration_ms: i64) {
+    pub(crate) fn expire_verifications(&mut self, now_ms: i64, expiration_ms: i64) {
         self.verifications.retain(|_, verification| {
             let Some(since_ms) = verification.unused_since_ms else {
                 verification.unused_since_ms = Some(now_ms);
@@ -104,7 +104,7 @@ impl Transactions {
         });
     }
 
-    pub fn verification(&self, producer_id: i64) -> Option<&Verification> {
+    pub(crate) fn verification(&self, producer_id: i64) -> Option<&Verification> {
         self.verifications.get(&producer_id)
     }
 
@@ -114,7 +114,7 @@ impl Transactions {
     ///
     /// If the producer bumps its epoch for every transaction, a verification with the marker's epoch is kept, because
     /// it belongs to the next transaction.
-    pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
+    pub(super) fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next =
             |verification: &Verification| verification.epoch_bump && Some(verification.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|verification| !is_of_next(verification)) {

@@ -3,7 +3,7 @@
 use super::{Principal, TestClient};
 
 #[derive(Clone, Debug)]
-pub enum Tree {
+pub(super) enum Tree {
     Null,
     Number(i64),
     Text(Vec<u8>),
@@ -14,14 +14,14 @@ pub enum Tree {
 impl Tree {
     /// Parses the request fields of a test script's `ask` command, written as `{field: value, ...}`. `asker` resolves
     /// values that refer to a topic ID or to an earlier response.
-    pub fn parse(text: &str, asker: &mut TestClient) -> Self {
+    pub(super) fn parse(text: &str, asker: &mut TestClient) -> Self {
         Parser { text: text.as_bytes(), at: 0, asker }.whole()
     }
 }
 
 /// Converts `text`, a string from a test script without its surrounding quotes, to bytes. Backslash escapes such as
 /// `\xff` and `\t` are decoded.
-pub fn unescaped(text: &str) -> Vec<u8> {
+pub(super) fn unescaped(text: &str) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut left = text;
     while let Some((before, escape)) = left.split_once('\\') {

@@ -91,7 +91,7 @@ fn assignment() -> Bytes {
 impl TestClient {
     /// Runs a consumer group command of a test script, such as `join`, and returns its output. `name` is the command's
     /// first argument, usually a member's name. Returns `None` if `verb` is not a group command.
-    pub fn group(&mut self, verb: &str, name: &str, words: &CommandArgs<'_>) -> Option<CommandResult> {
+    pub(super) fn group(&mut self, verb: &str, name: &str, words: &CommandArgs<'_>) -> Option<CommandResult> {
         let output = match verb {
             "coordinator" => return Some(self.coordinator(name)),
             "join" => self.join(name, words),

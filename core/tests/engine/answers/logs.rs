@@ -24,7 +24,7 @@ use lab_protocol::wire::{
 use super::{CommandArgs, TestClient, name_of, split};
 
 impl TestClient {
-    pub fn create(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn create(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let configs = words.others(&["partitions", "rf", "name"]);
         let topic = CreatableTopic {
             name: words.get("name").map_or(topic.into(), |length| "x".repeat(length.parse().expect("a length"))),
@@ -50,19 +50,19 @@ impl TestClient {
         Ok(name_of(error))
     }
 
-    pub fn delete(&mut self, topic: &str) -> Result<String, String> {
+    pub(super) fn delete(&mut self, topic: &str) -> Result<String, String> {
         let topics = vec![DeleteTopicState { name: Some(topic.into()), ..Default::default() }];
         let response = self.request(6, &DeleteTopicsRequest { topics, timeout_ms: 5000, ..Default::default() })?;
         Ok(name_of(response.responses[0].error_code))
     }
 
-    pub fn partitions(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn partitions(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let topic = CreatePartitionsTopic { name: topic.into(), count: words.number("count", 1), assignments: None };
         let request = CreatePartitionsRequest { topics: vec![topic], timeout_ms: 5000, validate_only: false };
         Ok(name_of(self.request(3, &request)?.results[0].error_code))
     }
 
-    pub fn config(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn config(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let set = |(name, value)| AlterableConfig { name, config_operation: 0, value: Some(value) };
         let configs = words.others(&[]).into_iter().map(set).collect();
         let resource = AlterConfigsResource { resource_type: 2, resource_name: topic.into(), configs };
@@ -70,7 +70,7 @@ impl TestClient {
         Ok(name_of(self.request(1, &request)?.responses[0].error_code))
     }
 
-    pub fn init(&mut self, name: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn init(&mut self, name: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let request = InitProducerIdRequest {
             transactional_id: words.get("txn").map(|id| id.trim_matches('"').into()),
             transaction_timeout_ms: words.number("timeout", 60_000),
@@ -101,13 +101,13 @@ impl TestClient {
         self.producers.get(pid).copied().unwrap_or_else(|| (pid.parse().expect("a name or a number"), 0))
     }
 
-    pub fn describe_cluster(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn describe_cluster(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let request = DescribeClusterRequest { endpoint_type: words.number("endpoint", 1), ..Default::default() };
         let response = self.request(1, &request)?;
         Ok(format!("{}, {} brokers", name_of(response.error_code), response.brokers.len()))
     }
 
-    pub fn describe_quorum(&mut self, partition: &str) -> Result<String, String> {
+    pub(super) fn describe_quorum(&mut self, partition: &str) -> Result<String, String> {
         let topics = if partition.is_empty() {
             Vec::new()
         } else {
@@ -120,7 +120,7 @@ impl TestClient {
         Ok(format!("{}, partitions {partitions:?}", name_of(response.error_code)).replace('"', ""))
     }
 
-    pub fn produce(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn produce(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, index) = split(partition);
         let version = words.number("version", 9);
         let topic_id = if version >= 13 { self.topic_id(&name) } else { Uuid::ZERO };
@@ -147,7 +147,7 @@ impl TestClient {
         Ok(format!("{}, base offset {offset}, log start {start}{bad}", name_of(part.error_code)))
     }
 
-    pub fn batch(&self, text: &str) -> Vec<u8> {
+    pub(super) fn batch(&self, text: &str) -> Vec<u8> {
         if text == "empty" {
             return Vec::new();
         } else if text == "garbage" {
@@ -195,7 +195,7 @@ impl TestClient {
         bytes
     }
 
-    pub fn fetch(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn fetch(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let version = words.number("version", 12);
         let topic_id = if version >= 13 { self.topic_id(&topic) } else { Uuid::ZERO };
@@ -243,7 +243,7 @@ impl TestClient {
     /// Runs the script command `stored`, which fetches the batch at the command's `offset` from `partition`. Returns
     /// the batch's header as text, followed by its records if they are uncompressed. If the command has the flag
     /// `attributes`, returns only the base offset and attributes.
-    pub fn stored(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn stored(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let fetch_offset = words.number("offset", 0);
         let requested = FetchPartition { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
@@ -275,7 +275,7 @@ impl TestClient {
         ))
     }
 
-    pub fn offsets(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn offsets(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, partition_index) = split(partition);
         let requested = ListOffsetsPartition {
             partition_index,
@@ -290,7 +290,7 @@ impl TestClient {
         Ok(format!("{}, offset {offset}, timestamp {time}, epoch {epoch}", name_of(p.error_code)))
     }
 
-    pub fn epoch_end(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn epoch_end(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let requested = OffsetForLeaderPartition {
             partition,
@@ -304,7 +304,7 @@ impl TestClient {
         Ok(format!("{}, epoch {} ends at {}", name_of(p.error_code), p.leader_epoch, p.end_offset))
     }
 
-    pub fn delete_records(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn delete_records(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, partition_index) = split(partition);
         let requested = DeleteRecordsPartition { partition_index, offset: words.number("offset", -1) };
         let topic = DeleteRecordsTopic { name, partitions: vec![requested] };
@@ -314,7 +314,7 @@ impl TestClient {
         Ok(format!("{}, low watermark {}", name_of(part.error_code), part.low_watermark))
     }
 
-    pub fn metadata(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
+    pub(super) fn metadata(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let topic = MetadataRequestTopic { name: Some(topic.into()), ..Default::default() };
         let request = MetadataRequest { topics: Some(vec![topic]), ..Default::default() };
         let request = MetadataRequest { allow_auto_topic_creation: false, ..request };
@@ -325,7 +325,7 @@ impl TestClient {
     }
 
     /// Returns a topic's ID, or an unused ID if the topic does not exist.
-    pub fn topic_id(&mut self, topic: &str) -> Uuid {
+    pub(super) fn topic_id(&mut self, topic: &str) -> Uuid {
         let topic = MetadataRequestTopic { name: Some(topic.into()), ..Default::default() };
         let request =
             MetadataRequest { topics: Some(vec![topic]), allow_auto_topic_creation: false, ..Default::default() };

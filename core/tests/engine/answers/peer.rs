@@ -14,25 +14,25 @@ use socket2::{Domain, Socket, Type};
 
 use super::{Principal, RESPONSE_LIMIT_MS};
 
-pub struct Peer {
+pub(super) struct Peer {
     address: String,
 }
 
 impl Peer {
-    pub fn new(address: String) -> Self {
+    pub(super) fn new(address: String) -> Self {
         Self { address }
     }
 
     /// Sleeps for `ms` milliseconds of real time, to let the Kafka broker finish work that it does after responding.
-    pub fn wait_ms(&self, ms: u64) {
+    pub(super) fn wait_ms(&self, ms: u64) {
         std::thread::sleep(Duration::from_millis(ms));
     }
 
-    pub fn request(&self, frame: &Bytes, who: Principal) -> ExternalResponse {
+    pub(super) fn request(&self, frame: &Bytes, who: Principal) -> ExternalResponse {
         exchange(&mut self.connect(who), frame)
     }
 
-    pub fn connect(&self, who: Principal) -> TcpStream {
+    pub(super) fn connect(&self, who: Principal) -> TcpStream {
         let from = SocketAddr::from((who.address(), 0));
         let address: SocketAddr = self.address.parse().expect("an address like 127.0.0.1:9092");
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None).expect("a socket");
@@ -45,7 +45,7 @@ impl Peer {
 }
 
 /// Sends one request on `stream`, and waits for its response.
-pub fn exchange(stream: &mut TcpStream, frame: &Bytes) -> ExternalResponse {
+pub(super) fn exchange(stream: &mut TcpStream, frame: &Bytes) -> ExternalResponse {
     stream.write_all(&(frame.len() as u32).to_be_bytes()).expect("a length is sent");
     stream.write_all(frame).expect("a request is sent");
     let mut length = [0; 4];

@@ -47,7 +47,7 @@ fn lines(top: String, parts: impl IntoIterator<Item = String>) -> String {
 impl TestClient {
     /// Runs a test script command that sends a controller request, such as `reassign` or `elect`, and returns its
     /// output. Returns `None` if `verb` is not such a command.
-    pub fn reassignments(&mut self, verb: &str, words: &CommandArgs<'_>) -> Option<Result<String, String>> {
+    pub(super) fn reassignments(&mut self, verb: &str, words: &CommandArgs<'_>) -> Option<Result<String, String>> {
         Some(match verb {
             "place" => self.place(words),
             "replicas" => self.replicas(words),

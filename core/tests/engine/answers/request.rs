@@ -8,14 +8,14 @@ use lab_protocol::wire::{
 
 use super::{TestClient, fields::Tree};
 
-pub struct RequestEncoder<'a> {
+pub(super) struct RequestEncoder<'a> {
     pub version: i16,
     pub frame: Writer,
     pub asker: &'a TestClient,
 }
 
 impl RequestEncoder<'_> {
-    pub fn fields(&mut self, schema: &Schema, flexible: bool, tree: &Tree) {
+    pub(super) fn fields(&mut self, schema: &Schema, flexible: bool, tree: &Tree) {
         let Tree::Fields(given) = tree else { panic!("fields of {}, not {tree:?}", schema.name) };
         for (name, _) in given {
             let known =
@@ -127,7 +127,7 @@ impl RequestEncoder<'_> {
     }
 }
 
-pub fn parse_default(text: &str) -> i64 {
+pub(super) fn parse_default(text: &str) -> i64 {
     match text {
         "true" => 1,
         "false" | "" => 0,

@@ -25,7 +25,7 @@ const HIDDEN: &[&str] = &[
 
 const DECODABLE: &str = "an answer that can be read";
 
-pub struct ResponsePrinter<'a> {
+pub(super) struct ResponsePrinter<'a> {
     pub version: i16,
     pub left: Reader<'a>,
     pub sorted: bool,
@@ -38,7 +38,7 @@ pub struct ResponsePrinter<'a> {
 }
 
 impl ResponsePrinter<'_> {
-    pub fn fields(&mut self, schema: &Schema, flexible: bool) -> String {
+    pub(super) fn fields(&mut self, schema: &Schema, flexible: bool) -> String {
         let mut shown = Vec::new();
         let version = self.version;
         let present = schema.fields.iter().filter(|field| field.versions.contains(version));

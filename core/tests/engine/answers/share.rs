@@ -13,14 +13,14 @@ use lab_sim::sim::ExternalResponse;
 use super::{Cluster, RESPONSE_LIMIT_MS, TestClient, peer};
 
 /// A connection that stays open between requests.
-pub enum Connection {
+pub(super) enum Connection {
     Simulated(NodeId, ConnId),
     #[allow(clippy::disallowed_types)]
     Real(std::net::TcpStream),
 }
 
 impl TestClient {
-    pub fn share_coordinator(&mut self) -> Result<String, String> {
+    pub(super) fn share_coordinator(&mut self) -> Result<String, String> {
         let coordinator_keys = vec!["g:AAAAAAAAAAAAAAAAAAAAAQ:0".into()];
         let request = FindCoordinatorRequest { key_type: 2, coordinator_keys, ..Default::default() };
         for _ in 0..200 {
@@ -35,7 +35,7 @@ impl TestClient {
     }
 
     /// Sends `frame` on the connection `name`, which it first opens if necessary.
-    pub fn request_on(&mut self, name: &str, frame: Bytes) -> ExternalResponse {
+    pub(super) fn request_on(&mut self, name: &str, frame: Bytes) -> ExternalResponse {
         let (broker, who) = (self.server, self.who);
         let connection = self.connections.entry(name.into()).or_insert_with(|| match &mut self.cluster {
             Cluster::Simulated(world) => {
@@ -52,7 +52,7 @@ impl TestClient {
         }
     }
 
-    pub fn disconnect(&mut self, name: &str) -> String {
+    pub(super) fn disconnect(&mut self, name: &str) -> String {
         if let (Connection::Simulated(broker, conn), Cluster::Simulated(world)) =
             (self.connections.remove(name).expect("an open connection"), &mut self.cluster)
         {

@@ -9,7 +9,7 @@ use lab_protocol::wire::{
 use super::TestClient;
 
 impl TestClient {
-    pub fn transactional(&mut self, id: &str) -> Result<String, String> {
+    pub(super) fn transactional(&mut self, id: &str) -> Result<String, String> {
         for _ in 0..200 {
             let request =
                 FindCoordinatorRequest { key_type: 1, coordinator_keys: vec![id.into()], ..Default::default() };

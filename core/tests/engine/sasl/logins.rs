@@ -18,31 +18,31 @@ use lab_runtime::trace::SecurityEvent;
 
 use super::server::{PASSWORD, Server, config, encode};
 
-pub fn login(mechanism: Mechanism, username: &str, password: &str) -> Login {
+pub(super) fn login(mechanism: Mechanism, username: &str, password: &str) -> Login {
     Login { mechanism, username: username.into(), secret: Secret::new(password) }
 }
 
 impl Server {
     /// Sends a request, and returns the response if it comes immediately.
-    pub fn call<R: Request>(&mut self, version: i16, request: &R) -> Option<R::Response> {
+    pub(super) fn call<R: Request>(&mut self, version: i16, request: &R) -> Option<R::Response> {
         self.receive(encode(version, request));
         self.response::<R>(version)
     }
 
-    pub fn response<R: Request>(&mut self, version: i16) -> Option<R::Response> {
+    pub(super) fn response<R: Request>(&mut self, version: i16) -> Option<R::Response> {
         self.responses.pop().map(|frame| parse_response::<R>(version, &frame).unwrap().1)
     }
 
-    pub fn handshake(&mut self, version: i16, mechanism: &str) -> Option<i16> {
+    pub(super) fn handshake(&mut self, version: i16, mechanism: &str) -> Option<i16> {
         self.call(version, &SaslHandshakeRequest { mechanism: mechanism.into() }).map(|response| response.error_code)
     }
 
-    pub fn authenticate(&mut self, token: impl Into<Bytes>) -> Option<SaslAuthenticateResponse> {
+    pub(super) fn authenticate(&mut self, token: impl Into<Bytes>) -> Option<SaslAuthenticateResponse> {
         self.call(2, &SaslAuthenticateRequest { auth_bytes: token.into() })
     }
 
     /// Runs a whole login, and returns the session's lifetime if it succeeds.
-    pub fn log_in(&mut self, login: &Login) -> Option<i64> {
+    pub(super) fn log_in(&mut self, login: &Login) -> Option<i64> {
         assert_eq!(self.handshake(1, login.mechanism.name()), Some(0));
         let (mut exchange, mut token) = ClientExchange::start(login, "nonce");
         loop {
@@ -54,12 +54,12 @@ impl Server {
         }
     }
 
-    pub fn is_serving(&mut self) -> bool {
+    pub(super) fn is_serving(&mut self) -> bool {
         self.call(1, &DescribeClusterRequest::default()).is_some()
     }
 
     /// Returns the cause in the only failure that the server logged.
-    pub fn logged_cause(&self) -> &str {
+    pub(super) fn logged_cause(&self) -> &str {
         let causes = self.events.iter().filter_map(|event| match event {
             SecurityEvent::AuthenticationFailed { why, .. } => Some(why.as_str()),
             _ => None,
@@ -69,7 +69,7 @@ impl Server {
     }
 
     /// Checks that SASL_AUTHENTICATION_FAILED arrives only after the delay, and returns its message.
-    pub fn delayed_failure(&mut self) -> String {
+    pub(super) fn delayed_failure(&mut self) -> String {
         self.run_for(99);
         assert!(self.responses.is_empty() && !self.is_closed);
         self.run_for(1);

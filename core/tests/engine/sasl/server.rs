@@ -16,11 +16,11 @@ use lab_runtime::{
 use lab_server::{controller::Controller, node};
 use lab_storage::disk::MemDisk;
 
-pub const PASSWORD: &str = "alice-secret";
-pub const START_MS: i64 = 1_700_000_000_000;
+pub(super) const PASSWORD: &str = "alice-secret";
+pub(super) const START_MS: i64 = 1_700_000_000_000;
 
 /// Returns the configuration of the controller, with `settings` replacing the defaults of these tests.
-pub fn config(settings: &[(&str, &str)]) -> NodeConfig {
+pub(super) fn config(settings: &[(&str, &str)]) -> NodeConfig {
     let plain = Mechanism::Plain.login_module();
     let jaas = format!("{plain} required username=bob password=b user_bob=b user_alice=\"{PASSWORD}\";");
     let defaults = [
@@ -40,7 +40,7 @@ pub fn config(settings: &[(&str, &str)]) -> NodeConfig {
 }
 
 #[derive(Clone)]
-pub struct Server {
+pub(super) struct Server {
     controller: Controller,
     disk: MemDisk,
     out: Outbox,
@@ -55,7 +55,7 @@ pub struct Server {
 
 impl Server {
     /// Starts the controller, waits until it has committed the bootstrap credentials, and connects.
-    pub fn start(config: NodeConfig) -> Self {
+    pub(super) fn start(config: NodeConfig) -> Self {
         let (mut disk, mut out) = (MemDisk::new(), Outbox::new(config.node_id, 1, true));
         let credentials = [Mechanism::ScramSha256, Mechanism::ScramSha512]
             .map(|mechanism| scram::credential("alice", mechanism, PASSWORD, b"salt", 4096).unwrap());
@@ -72,7 +72,7 @@ impl Server {
     }
 
     /// Replaces the connection with a new one.
-    pub fn connect(&mut self) {
+    pub(super) fn connect(&mut self) {
         self.handle(Input::Closed { conn: self.conn });
         self.conn.0 += 1;
         (self.responses, self.events, self.is_authenticated, self.is_closed) = Default::default();
@@ -80,11 +80,11 @@ impl Server {
         self.handle(Input::Opened { conn: self.conn, listener: Some(Listener::Controller), peer, principal });
     }
 
-    pub fn receive(&mut self, bytes: impl Into<Bytes>) {
+    pub(super) fn receive(&mut self, bytes: impl Into<Bytes>) {
         self.handle(Input::Frame { conn: self.conn, bytes: bytes.into(), cause: None });
     }
 
-    pub fn run_for(&mut self, ms: u64) {
+    pub(super) fn run_for(&mut self, ms: u64) {
         let end = self.now.mono.plus_ms(ms);
         while self.now.mono < end {
             let mono = self.controller.deadline().map_or(end, |at| at.clamp(self.now.mono, end));
@@ -95,7 +95,7 @@ impl Server {
 
     /// Advances the clock by `ms` without running the timers on the way, and opens a connection if none has logged in.
     #[allow(dead_code, reason = "the input fuzzer shares this file")]
-    pub fn skip(&mut self, ms: u64) {
+    pub(super) fn skip(&mut self, ms: u64) {
         self.now = Now { mono: self.now.mono.plus_ms(ms), wall_ms: self.now.wall_ms + ms as i64 };
         if !self.is_authenticated {
             self.connect();
@@ -124,11 +124,11 @@ impl Server {
     }
 }
 
-pub fn encode<R: Request>(version: i16, request: &R) -> Bytes {
+pub(super) fn encode<R: Request>(version: i16, request: &R) -> Bytes {
     concat(&frame::request_parts(version, 7, "test", request))
 }
 
-pub fn concat(parts: &[Part]) -> Bytes {
+pub(super) fn concat(parts: &[Part]) -> Bytes {
     let bytes = |part: &Part| match part {
         Part::Bytes(bytes) => bytes.to_vec(),
         Part::File(_) => panic!("these tests fetch no records"),

@@ -37,7 +37,7 @@ pub(super) struct Moments<'a> {
 }
 
 impl<'a> Moments<'a> {
-    pub fn new(lesson: &'a Lesson, begin: &'a Progress, seed: u64, most: usize) -> Self {
+    pub(super) fn new(lesson: &'a Lesson, begin: &'a Progress, seed: u64, most: usize) -> Self {
         let rng = fastrand::Rng::with_seed(seed);
         let (path, done, drawn, kept) = (String::new(), Vec::new(), Vec::new(), Vec::new());
         Self { lesson, begin, rng, most, path, done, seen: 0, drawn, kept }
@@ -45,7 +45,7 @@ impl<'a> Moments<'a> {
 
     /// Starts another run through the lesson, from the lesson's initial state. The snapshots that were sampled during
     /// earlier runs are kept. `name` identifies the new run in error messages.
-    pub fn start_path(&mut self, name: impl Into<String>) {
+    pub(crate) fn start_path(&mut self, name: impl Into<String>) {
         self.kept.append(&mut self.drawn);
         self.path = name.into();
         self.done = self.steps_done(&self.begin.evidence);
@@ -54,7 +54,7 @@ impl<'a> Moments<'a> {
 
     /// Takes a snapshot of the simulation if a lesson step has just completed, or if this moment is drawn for the
     /// random sample (reservoir sampling). Takes none if the sample size is 0.
-    pub fn observe(&mut self, world: &World, evidence: &Evidence) {
+    pub(super) fn observe(&mut self, world: &World, evidence: &Evidence) {
         if self.most == 0 {
             return;
         }
@@ -79,7 +79,7 @@ impl<'a> Moments<'a> {
         }
     }
 
-    pub fn into_kept(mut self) -> Vec<Moment> {
+    pub(crate) fn into_kept(mut self) -> Vec<Moment> {
         self.kept.append(&mut self.drawn);
         self.kept
     }

@@ -17,7 +17,7 @@ use crate::{
 pub(super) struct UnshownSentences(Vec<(String, String)>);
 
 impl UnshownSentences {
-    pub fn of(lesson: &Lesson) -> Self {
+    pub(super) fn of(lesson: &Lesson) -> Self {
         let words = &lesson.words;
         // The texts of directed steps are checked at the moments at which they are shown.
         let is_directed =
@@ -33,7 +33,7 @@ impl UnshownSentences {
     /// Removes from this list each sentence that can now be shown, because all its placeholders have values. The values
     /// come from `facts`, which are fixed at the lesson's start, and from the `[live]` variables, which are recomputed
     /// from `evidence`.
-    pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
+    pub(super) fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();
             let _ = variables.define(&lesson.live, evidence);
@@ -43,7 +43,7 @@ impl UnshownSentences {
 
     /// Combines this list of lesson sentences that were never displayed with `other`, the same list from another seed.
     /// Only sentences that are in both lists remain.
-    pub fn intersect(&mut self, other: &Self) {
+    pub(crate) fn intersect(&mut self, other: &Self) {
         self.0.retain(|sentence| other.0.contains(sentence));
     }
 }

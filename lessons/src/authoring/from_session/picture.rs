@@ -39,7 +39,7 @@ pub(super) struct Callout {
 
 impl Picture {
     /// Chooses the rows of a step that ends with `view`. `subject` is that of its narrative.
-    pub fn of(
+    pub(super) fn of(
         view: &ClusterView,
         actions: &[Performed],
         history: &[narrative::Step],
@@ -139,7 +139,7 @@ impl Picture {
     }
 
     /// Adds a callout for the first and the last lines of `history` whose parts are drawn.
-    pub fn add_callouts(&mut self, world: &World, history: &[narrative::Step], facts: &[Fact]) {
+    pub(crate) fn add_callouts(&mut self, world: &World, history: &[narrative::Step], facts: &[Fact]) {
         self.callouts = history.iter().filter_map(|line| self.callout(world, line, facts)).collect();
         while self.callouts.len() > MAX_CALLOUTS {
             self.callouts.remove(1);

@@ -69,7 +69,7 @@ pub(super) struct Case<'a> {
 
 impl<'a> Case<'a> {
     /// Selects a case that satisfies `only`, about the first subject to which the template applies.
-    pub fn select(
+    pub(super) fn select(
         bank: &'a Lesson,
         (template, usage): (&'a Template, &'a Usage),
         subjects: &[Subject],
@@ -98,7 +98,7 @@ impl<'a> Case<'a> {
     }
 
     /// Builds the question. On a simulated cluster, forks must confirm its outcome within the remaining `work`.
-    pub fn pose(
+    pub(super) fn pose(
         &self,
         cluster: Cluster<'_>,
         before: &Evidence,
@@ -135,7 +135,7 @@ impl<'a> Case<'a> {
     }
 
     /// Returns the script that leads to the outcome.
-    pub fn script(&self) -> Vec<String> {
+    pub(super) fn script(&self) -> Vec<String> {
         self.script_of(&self.outcome.to_string())
     }
 
@@ -167,7 +167,7 @@ impl<'a> Case<'a> {
     }
 
     /// Checks that two forks with different timing reach the outcome, and that each wrong repair fails.
-    pub fn confirm(&self, question: &Question, world: &World, work: &mut usize) -> Result<Reveal, SkipReason> {
+    pub(crate) fn confirm(&self, question: &Question, world: &World, work: &mut usize) -> Result<Reveal, SkipReason> {
         let reserve = *work / RESERVE_DIVISOR;
         let mut check = |lines: &[String], delay_ms, expected: &Value| {
             let forked = fork::fork_bounded(lines, &self.variables, world, delay_ms, work);

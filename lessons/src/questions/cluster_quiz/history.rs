@@ -52,7 +52,7 @@ struct Entry {
 }
 
 impl Situation {
-    pub fn of(health: &Health) -> Self {
+    pub(super) fn of(health: &Health) -> Self {
         Self { problem: health.problem, participants: [health.culprit, health.peer] }
     }
 }

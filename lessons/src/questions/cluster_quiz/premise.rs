@@ -41,7 +41,7 @@ pub(crate) enum Role {
 
 impl Premise {
     /// Whether the subject with these `variables` has one of the types and one of the roles.
-    pub fn holds(&self, variables: &Variables) -> bool {
+    pub(crate) fn holds(&self, variables: &Variables) -> bool {
         let is = |variable: &str, name: &'static str| variables.0.get(variable) == Some(&Value::from(name));
         self.groups.is_empty()
             || self.groups.iter().any(|it| is("group_type", it.name()))
@@ -51,7 +51,7 @@ impl Premise {
 
 impl Membership {
     /// Returns the value of the variable `group_type`.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Classic => GroupType::Classic.name(),
             Self::Consumer => GroupType::Consumer.name(),
@@ -64,7 +64,7 @@ impl Membership {
 
 impl Role {
     /// Returns the value of the variable `group_role`.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Reads => "reads",
             Self::Writes => "writes",

@@ -230,7 +230,7 @@ pub(super) fn quoted(name: &str) -> Value {
 }
 
 impl Subject {
-    pub fn of(
+    pub(super) fn of(
         bank: &Lesson,
         cluster: Cluster<'_>,
         before: &Evidence,
@@ -272,7 +272,7 @@ impl Subject {
         Ok(self)
     }
 
-    pub fn set(&mut self, name: &str, value: Value) {
+    pub(super) fn set(&mut self, name: &str, value: Value) {
         self.variables.0.insert(name.into(), value);
     }
 

@@ -38,13 +38,13 @@ pub(super) struct ScheduleInput<'a> {
 }
 
 impl<'a> ScheduleInput<'a> {
-    pub fn new(lesson: &'a Lesson, run: &'a StepRun, entries: &'a [Entry<'a>], samples: &'a [Sample]) -> Self {
+    pub(super) fn new(lesson: &'a Lesson, run: &'a StepRun, entries: &'a [Entry<'a>], samples: &'a [Sample]) -> Self {
         let about = run.premise.progress.about(lesson).unwrap_or_default();
         Self { lesson, run, entries, samples, about }
     }
 
     /// Returns every flight that the step's picture can draw.
-    pub fn pending_flights(&self) -> Vec<PendingFlight> {
+    pub(crate) fn pending_flights(&self) -> Vec<PendingFlight> {
         let mut pending_flights = self.hops();
         self.add_between_nodes(&mut pending_flights);
         for entry in self.entries {
@@ -70,26 +70,26 @@ impl<'a> ScheduleInput<'a> {
     }
 
     /// Returns the last sample before the instant `at`.
-    pub fn before(&self, at: Time) -> &'a Sample {
+    pub(crate) fn before(&self, at: Time) -> &'a Sample {
         &self.samples[self.samples.partition_point(|sample| sample.at < at).max(1) - 1]
     }
 
     /// Returns the first sample that has the events of the instant `at`.
-    pub fn after(&self, at: Time) -> &'a Sample {
+    pub(super) fn after(&self, at: Time) -> &'a Sample {
         &self.samples[self.samples.partition_point(|sample| sample.at < at).clamp(1, self.samples.len() - 1)]
     }
 
-    pub fn place(&self, row: usize, spot: Spot) -> Place {
+    pub(super) fn place(&self, row: usize, spot: Spot) -> Place {
         Place::Row(self.run.plan.rows[row].id.clone(), spot)
     }
 
     /// Returns the place of a node or client just before the instant `at`.
-    pub fn process(&self, at: Time, id: NodeId) -> Place {
+    pub(super) fn process(&self, at: Time, id: NodeId) -> Place {
         places::of(&self.before(at).picture, &self.after(at).view, id)
     }
 
     /// Returns the index, the source and the columns of each row about the records of `partition`.
-    pub fn rows_of(&self, partition: &TopicPartition) -> impl Iterator<Item = (usize, &'a Source, Axis)> {
+    pub(crate) fn rows_of(&self, partition: &TopicPartition) -> impl Iterator<Item = (usize, &'a Source, Axis)> {
         let rows = self.run.plan.rows.iter().enumerate();
         rows.filter_map(move |(index, row)| {
             Some((index, &row.source, row.columns.as_ref().filter(|it| it.0 == *partition)?.1))
@@ -97,7 +97,7 @@ impl<'a> ScheduleInput<'a> {
     }
 
     /// Returns the row that draws the log of `partition` on `broker` at the instant `at`.
-    pub fn log(&self, at: Time, partition: &TopicPartition, broker: NodeId) -> Option<(usize, Axis)> {
+    pub(super) fn log(&self, at: Time, partition: &TopicPartition, broker: NodeId) -> Option<(usize, Axis)> {
         let leads = || self.after(at).view.replica(broker, partition).is_some_and(|log| log.is_leader);
         let mut rows = self.rows_of(partition);
         let (index, _, axis) =
@@ -106,19 +106,19 @@ impl<'a> ScheduleInput<'a> {
     }
 
     /// Returns the place of a broker's record, if it has a column.
-    pub fn column(&self, at: Time, partition: &TopicPartition, broker: NodeId, offset: i64) -> Option<Place> {
+    pub(super) fn column(&self, at: Time, partition: &TopicPartition, broker: NodeId, offset: i64) -> Option<Place> {
         let (row, axis) = self.log(at, partition, broker)?;
         (axis.first..axis.end).contains(&offset).then(|| self.place(row, Spot::Column(offset)))
     }
 
     /// Returns the record that `broker` has at `offset` around the instant `at`.
-    pub fn stored(&self, at: Time, partition: &TopicPartition, broker: NodeId, offset: i64) -> Option<Tile> {
+    pub(super) fn stored(&self, at: Time, partition: &TopicPartition, broker: NodeId, offset: i64) -> Option<Tile> {
         let logs = [self.after(at), self.before(at)].into_iter().filter_map(|it| it.view.replica(broker, partition));
         logs.filter_map(|log| marks::tile(log, None, offset)).find(|tile| tile.kind != TileKind::Removed)
     }
 
     /// Returns the index of the lane in which the consumer `reader` handles `partition` just before the instant `at`.
-    pub fn lane(&self, at: Time, partition: &TopicPartition, reader: NodeId) -> Option<(usize, Axis)> {
+    pub(super) fn lane(&self, at: Time, partition: &TopicPartition, reader: NodeId) -> Option<(usize, Axis)> {
         let lanes = self.rows_of(partition).filter(|(_, source, _)| matches!(source, Source::Lane { .. }));
         lanes.map(|(index, _, axis)| (index, axis)).find(|(index, _)| {
             let participant = &self.before(at).picture.rows[*index].participant;
@@ -127,12 +127,12 @@ impl<'a> ScheduleInput<'a> {
         })
     }
 
-    pub fn shelf(&self, holder: &ShelfOwner) -> Option<usize> {
+    pub(super) fn shelf(&self, holder: &ShelfOwner) -> Option<usize> {
         self.run.plan.participants.shelf(holder)
     }
 
     /// Returns the place on a shelf at which `tile` lands at the instant `at`: its own, its key's, or the next free one.
-    pub fn landing(&self, at: Time, row: usize, tile: &Tile) -> Place {
+    pub(super) fn landing(&self, at: Time, row: usize, tile: &Tile) -> Place {
         let [before, after, ending] =
             [self.before(at), self.after(at), self.after(Time::MAX)].map(|it| tiles(&it.picture.rows[row]));
         let column = match self.run.plan.participants.holders[row] {
@@ -149,13 +149,13 @@ impl<'a> ScheduleInput<'a> {
     }
 
     /// Returns the place from which `tile` leaves a shelf at the instant `at`.
-    pub fn taken_from(&self, at: Time, row: usize, tile: &Tile) -> Place {
+    pub(crate) fn taken_from(&self, at: Time, row: usize, tile: &Tile) -> Place {
         let column = position(tiles(&self.before(at).picture.rows[row]), tile);
         self.place(row, column.map_or(Spot::Head, Spot::Column))
     }
 
     /// Returns the place from which the sender of `request` has written `tile` to the topic or table `target`.
-    pub fn writer(&self, at: Time, request: &Transfer, target: &str, tile: &Tile) -> Place {
+    pub(super) fn writer(&self, at: Time, request: &Transfer, target: &str, tile: &Tile) -> Place {
         let sender = request.sender;
         let input = || {
             let (partition, offset) = self.input_of(request, target, tile)?;
@@ -192,7 +192,7 @@ impl<'a> ScheduleInput<'a> {
     }
 
     /// Whether the application `reader` turns this input record into an output that the rows draw.
-    pub fn has_drawn_output(&self, reader: NodeId, partition: &TopicPartition, offset: i64) -> bool {
+    pub(crate) fn has_drawn_output(&self, reader: NodeId, partition: &TopicPartition, offset: i64) -> bool {
         let is_drawn = |target: &String| {
             self.run.plan.rows.iter().any(|row| row.columns.as_ref().is_some_and(|(it, _)| it.topic == *target))
                 || self.shelf(&ShelfOwner::Table(target.clone())).is_some()

@@ -22,7 +22,7 @@ impl FileDisk {
 
     /// Returns the relative path and content of every file on the disk, sorted by path. A node's recording stores this
     /// snapshot as the initial state for replay.
-    pub fn image(&self) -> DiskResult<Vec<(String, Bytes)>> {
+    pub(crate) fn image(&self) -> DiskResult<Vec<(String, Bytes)>> {
         let mut image = files_in(&self.root, "").map_err(disk_error)?;
         for (mount, dir) in &self.mounts {
             // A directory that cannot be read goes offline, and the recording has its errors.

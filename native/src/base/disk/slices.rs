@@ -15,7 +15,7 @@ use super::{FileDisk, Lease, disk_error};
 impl FileDisk {
     /// Returns the file that contains the byte range `slice`, for a zero-copy send. Returns `None` if the file is closed
     /// without a lease, or was truncated since the slice was created.
-    pub fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
+    pub(crate) fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
         let Ok((file, handle)) = self.opened(slice.file) else { return self.leases.borrow().closed_file(slice) };
         (file.generation == slice.generation).then_some(handle)
     }
@@ -43,19 +43,6 @@ impl FileDisk {
         {
             self.leases.borrow_mut().hand_over(id, &lease, file, open.generation);
         }
-    }
-
-    /// Reads the byte range `slice` of a file. Fails if the file was truncated since the slice was created, because the
-    /// bytes may have changed.
-    pub fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {
-        if self.file(slice.file)?.generation != slice.generation {
-            return Err(DiskError::Broken("the file was truncated before it could be read".into()));
-        }
-        let bytes = self.read_at(slice.file, slice.position, slice.len as usize)?;
-        if bytes.len() != slice.len as usize {
-            return Err(DiskError::Broken("the file is shorter than expected".into()));
-        }
-        Ok(bytes)
     }
 
     /// Repeats `read` until it has returned `len` bytes or the file ends.

@@ -17,7 +17,7 @@ const OPEN_ATTEMPTS: u32 = 1000;
 
 /// A pending fsync that can run on any thread.
 #[derive(Debug)]
-pub struct SyncHandle(SyncWork);
+pub(crate) struct SyncHandle(SyncWork);
 
 #[derive(Debug)]
 enum SyncWork {
@@ -28,7 +28,7 @@ enum SyncWork {
 
 impl SyncHandle {
     /// Performs the fsync, and blocks until the file or directory entry is durable.
-    pub fn run(self) -> DiskResult<()> {
+    pub(crate) fn run(self) -> DiskResult<()> {
         match self.0 {
             SyncWork::File(file) => file.sync_data().map_err(disk_error),
             SyncWork::Path(path, replacements) => {
@@ -49,7 +49,7 @@ impl SyncHandle {
 impl FileDisk {
     /// Returns a handle that fsyncs `target` when it is run. The fsync blocks, so run the handle on another thread. The
     /// driver uses this to perform a state machine's [`lab_runtime::machine::Output::Sync`] request.
-    pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
+    pub(crate) fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
         let work = match target {
             SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),
             SyncTarget::Path(path) => self.path(path).map(|path| SyncWork::Path(path, self.replacements.clone())),

@@ -29,10 +29,10 @@ fn a_truncated_file_gives_no_old_slice() {
     let file = disk.open("a").unwrap();
     disk.append(file, &[b"hello"]).unwrap();
     let slice = FileSlice { file, generation: disk.generation(file), position: 0, len: 5 };
-    assert_eq!(disk.read_slice(&slice).unwrap(), "hello");
+    assert!(disk.has_slice(&slice) && disk.pin(&slice).is_some());
     disk.truncate(file, 0).unwrap();
     disk.append(file, &[b"other"]).unwrap();
-    assert!(disk.read_slice(&slice).is_err());
+    assert!(!disk.has_slice(&slice));
     assert!(disk.pin(&slice).is_none());
 }
 
@@ -157,7 +157,7 @@ fn a_log_lives_in_files_and_comes_back() {
     let lab_runtime::machine::Part::File(slice) = &fetched.parts[0] else { panic!("a slice of a file") };
     // The slice ends at the size limit, in the middle of a batch, like Kafka's `FileRecords.slice`. Its first batch
     // starts at the requested offset.
-    let bytes = disk.read_slice(slice).unwrap();
+    let bytes = disk.read_at(slice.file, slice.position, slice.len as usize).unwrap();
     assert_eq!(bytes.len(), 1000);
     let first = lab_protocol::wire::batch::batches(&bytes).next().unwrap();
     assert_eq!(first.unwrap().header.base_offset, 17);

@@ -16,7 +16,7 @@ use crate::base::disk::Lease;
 
 /// A `Disk` with the extra operations that the driver needs: zero-copy sends from its files, and fsyncs that run on
 /// another thread.
-pub trait Files: Disk {
+pub(crate) trait Files: Disk {
     /// Returns the open file that contains the byte range `slice`, for a zero-copy send. The handle stays readable even
     /// if the file is deleted. Returns `None` if the file is closed, or was truncated since the slice was created.
     fn pin(&self, slice: &FileSlice) -> Option<Arc<File>>;
@@ -35,9 +35,6 @@ pub trait Files: Disk {
     fn location(&self, _file: FileId) -> Option<PathBuf> {
         None
     }
-
-    /// Reads the byte range `slice` of a file into memory. Fails if the file was truncated since the slice was created.
-    fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes>;
 
     /// Returns a closure that fsyncs `target`. The closure blocks, so the driver runs it on another thread.
     fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send>;
@@ -83,7 +80,7 @@ pub(super) fn report(files: &impl Files, slice: &FileSlice, error: io::Error) ->
 
 /// A placeholder disk for clients, which have no files.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct NoFiles;
+pub(crate) struct NoFiles;
 
 impl NoFiles {
     fn no_disk<T>() -> DiskResult<T> {
@@ -133,10 +130,6 @@ impl Files for NoFiles {
         None
     }
 
-    fn read_slice(&self, _: &FileSlice) -> DiskResult<Bytes> {
-        Self::no_disk()
-    }
-
     fn durability(&self, _: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send> {
         Box::new(Self::no_disk)
     }
@@ -157,10 +150,6 @@ impl Files for crate::base::disk::FileDisk {
 
     fn location(&self, file: FileId) -> Option<PathBuf> {
         Self::location(self, file)
-    }
-
-    fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {
-        Self::read_slice(self, slice)
     }
 
     fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send> {

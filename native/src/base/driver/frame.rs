@@ -13,7 +13,7 @@ const RESERVE_AT_ONCE: usize = 1 << 20;
 const KEEP: usize = 64 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum FrameError {
+pub(crate) enum FrameError {
     #[error("invalid frame size {0}: it must not be negative")]
     Negative(i32),
     #[error(
@@ -31,7 +31,7 @@ pub enum FrameError {
 
 /// The received bytes of one connection that have not been consumed yet.
 #[derive(Debug)]
-pub struct FrameBuffer {
+pub(crate) struct FrameBuffer {
     bytes: BytesMut,
     max: usize,
     /// The lower limit that applies until the peer has authenticated with SASL.
@@ -42,12 +42,12 @@ pub struct FrameBuffer {
 }
 
 impl FrameBuffer {
-    pub fn new(max: usize) -> Self {
+    pub(crate) fn new(max: usize) -> Self {
         Self { bytes: BytesMut::new(), max, login_max: None, is_first_frame: true, last_len: 0 }
     }
 
     /// Returns the next complete frame without its length prefix, or `None` if more bytes are needed. Does not copy.
-    pub fn next(&mut self) -> Result<Option<Bytes>, FrameError> {
+    pub(crate) fn next(&mut self) -> Result<Option<Bytes>, FrameError> {
         let Some(len) = self.announced()? else { return Ok(None) };
         if self.bytes.len() < 4 + len {
             return Ok(None);
@@ -59,7 +59,7 @@ impl FrameBuffer {
 
     /// Returns the buffer that the next socket read should append to. First reserves space for the rest of the current
     /// frame. For a large frame, the space is reserved in steps as its bytes arrive.
-    pub fn read_buffer(&mut self) -> &mut BytesMut {
+    pub(crate) fn read_buffer(&mut self) -> &mut BytesMut {
         let have = self.bytes.len();
         let missing = match self.announced() {
             Ok(Some(len)) => (4 + len).saturating_sub(have),
@@ -79,7 +79,7 @@ impl FrameBuffer {
 
     /// Frees the receive buffer's memory if the buffer is empty and its capacity exceeds `KEEP`. Called when the socket
     /// has no more data.
-    pub fn shrink_if_empty(&mut self) {
+    pub(crate) fn shrink_if_empty(&mut self) {
         if self.bytes.is_empty() && self.bytes.capacity() > KEEP {
             self.bytes = BytesMut::new();
         }

@@ -34,7 +34,7 @@ pub struct LinkFault {
 
 /// The injected network faults on one connection: whether incoming or outgoing traffic is blocked, and any added delay.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LinkState {
+pub(crate) struct LinkState {
     pub cut_in: bool,
     pub cut_out: bool,
     /// The delay added to each outgoing frame.
@@ -43,13 +43,13 @@ pub struct LinkState {
 
 /// The injected network faults between one node and each of its peers, derived from a [`LinkTable`].
 #[derive(Clone, Debug, Default)]
-pub struct Links {
+pub(crate) struct Links {
     states: SortedMap<NodeId, LinkState>,
     endpoints: SortedMap<Endpoint, NodeId>,
 }
 
 impl Links {
-    pub fn new(me: NodeId, table: &LinkTable) -> Self {
+    pub(crate) fn new(me: NodeId, table: &LinkTable) -> Self {
         let mut states: SortedMap<NodeId, LinkState> = SortedMap::new();
         for fault in &table.faults {
             if fault.from == me {
@@ -63,11 +63,11 @@ impl Links {
         Self { states, endpoints: table.endpoints.iter().cloned().collect() }
     }
 
-    pub fn peer_at(&self, endpoint: &Endpoint) -> Option<NodeId> {
+    pub(crate) fn peer_at(&self, endpoint: &Endpoint) -> Option<NodeId> {
         self.endpoints.get(endpoint).copied()
     }
 
-    pub fn state(&self, peer: Option<NodeId>) -> LinkState {
+    pub(crate) fn state(&self, peer: Option<NodeId>) -> LinkState {
         peer.and_then(|peer| self.states.get(&peer)).copied().unwrap_or_default()
     }
 }

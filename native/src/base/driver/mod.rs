@@ -42,11 +42,12 @@ use tracing::{error, info};
 
 use crate::base::{clock::Clock, remote::RemoteStore, tls::Connector};
 use conn::Conn;
-pub use files::{Files, NoFiles};
-pub use links::{LinkFault, LinkTable, Links};
+pub(crate) use files::Files;
+pub(crate) use files::NoFiles;
+pub(crate) use links::{LinkFault, LinkTable, Links};
 use peers::Peers;
 pub(crate) use socket::Acceptor;
-pub use socket::take;
+pub(crate) use socket::take;
 
 /// The maximum number of trace events that the driver buffers until they are collected. Further events are dropped, and
 /// the web page shows that events were lost.
@@ -59,7 +60,7 @@ const STALLED: Duration = Duration::from_secs(120);
 
 /// The size and time limits that apply to the TCP connections of one state machine.
 #[derive(Clone, Debug)]
-pub struct Limits {
+pub(crate) struct Limits {
     /// The maximum size of a received frame (`socket.request.max.bytes`).
     pub frame_max: usize,
     /// The time after which an idle connection is closed (`connections.max.idle.ms`).
@@ -93,7 +94,7 @@ impl Counters {
     /// Returns the field-by-field sum of `self` and `other`. Used to total the I/O of a broker and a controller that
     /// run in one process.
     #[must_use]
-    pub fn plus(self, other: Self) -> Self {
+    pub(crate) fn plus(self, other: Self) -> Self {
         Self {
             frames_in: self.frames_in + other.frames_in,
             bytes_in: self.bytes_in + other.bytes_in,
@@ -108,7 +109,7 @@ impl Counters {
 }
 
 /// A trace event that the state machine emitted, with the time of the input that caused it.
-pub struct Traced {
+pub(crate) struct Traced {
     pub id: EventId,
     pub at: Time,
     pub cause: Option<EventId>,
@@ -120,7 +121,7 @@ pub struct Traced {
 
 /// A Kafka request or response that was sent or received, as passed to the callback that observes network traffic
 /// (`Tap`).
-pub struct TappedFrame<'a> {
+pub(crate) struct TappedFrame<'a> {
     pub conn: ConnId,
     /// The ID of the node at the other end of the frame's connection, or `None` if it is unknown.
     pub peer: Option<NodeId>,
@@ -139,11 +140,11 @@ pub struct TappedFrame<'a> {
 }
 
 /// A callback that observes network traffic: while installed, it is called for every frame that is sent or received.
-pub type Tap = Box<dyn FnMut(TappedFrame<'_>)>;
+pub(crate) type Tap = Box<dyn FnMut(TappedFrame<'_>)>;
 
 /// The function that executes a state machine's background jobs on a blocking thread. The driver does not inspect the
 /// jobs.
-pub type RunJob = fn(Job) -> JobResult;
+pub(crate) type RunJob = fn(Job) -> JobResult;
 
 /// Selects the TLS configuration for an outbound connection, or `None` for plaintext.
 type ChooseTls<M> = Box<dyn Fn(&M, ConnId) -> Option<Connector>>;
@@ -202,7 +203,7 @@ struct Shared<M, D> {
 }
 
 /// Runs the state machine `M` with real sockets, timers and the disk `D`. A clone is another handle to the same driver.
-pub struct Driver<M, D>(Rc<Shared<M, D>>);
+pub(crate) struct Driver<M, D>(Rc<Shared<M, D>>);
 
 impl<M, D> Clone for Driver<M, D> {
     fn clone(&self) -> Self {
@@ -213,7 +214,7 @@ impl<M, D> Clone for Driver<M, D> {
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     /// Creates the state machine for node `me` by calling `start`, performs its initial outputs, and returns its
     /// driver. Must be called inside a tokio `LocalSet`.
-    pub fn start<E>(
+    pub(crate) fn start<E>(
         me: NodeId,
         mut disk: D,
         mut outbox: Outbox,
@@ -267,13 +268,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Registers `port`, a bound socket, as a server socket. The driver starts accepting connections on it when the
-    /// state machine asks to listen. `kind` says whether those connections belong to the broker listener or the
-    /// controller listener.
-    pub fn serve(&self, port: TcpSocket, kind: Listener) {
-        self.serve_as(port, Acceptor::plaintext(kind));
-    }
-
-    pub(crate) fn serve_as(&self, port: TcpSocket, acceptor: Acceptor) {
+    /// state machine asks to listen.
+    pub(crate) fn serve(&self, port: TcpSocket, acceptor: Acceptor) {
         let mut state = self.0.state.borrow_mut();
         state.ports.push((port, acceptor));
         state.peers.logging = true;
@@ -342,7 +338,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Passes one input to the state machine and performs the resulting outputs, such as sends and disk syncs. Must not
     /// be called while another input is being handled.
-    pub fn step(&self, input: Input) {
+    pub(crate) fn step(&self, input: Input) {
         let mut state = self.0.state.borrow_mut();
         let mut now = self.0.clock.now();
         now.mono = now.mono.max(state.last.mono);
@@ -374,20 +370,20 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Stops the driver immediately, as SIGKILL would: its sockets are closed, and its state machine gets no further
     /// input.
-    pub fn kill(&self) {
+    pub(crate) fn kill(&self) {
         self.0.tasks.borrow_mut().abort_all();
         self.0.state.borrow_mut().conns.clear();
     }
 
     /// Returns the counters from which the state machine assigns IDs to events, connections and asynchronous
     /// operations. After a restart, continue from these counters so that no ID is reused.
-    pub fn numbering(&self) -> Numbering {
+    pub(crate) fn numbering(&self) -> Numbering {
         self.0.state.borrow().outbox.numbering()
     }
 
     /// Calls the `read` closure with the state machine, its disk and the current time, and returns the closure's
     /// result.
-    pub fn read<R>(&self, read: impl FnOnce(&M, &D, Now) -> R) -> R {
+    pub(crate) fn read<R>(&self, read: impl FnOnce(&M, &D, Now) -> R) -> R {
         let state = self.0.state.borrow();
         read(&state.machine, &state.disk, self.0.clock.now())
     }
@@ -395,7 +391,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     /// Calls `change` with mutable access to the state machine and returns its result. Any outputs that it causes, such
     /// as sends, are performed before this returns. Use it to call the state machine's methods directly, for example to
     /// send or poll records.
-    pub fn with<R>(&self, change: impl FnOnce(&mut M, &mut Ctx<'_>) -> R) -> R {
+    pub(crate) fn with<R>(&self, change: impl FnOnce(&mut M, &mut Ctx<'_>) -> R) -> R {
         let mut state = self.0.state.borrow_mut();
         let now = self.0.clock.now();
         let State { machine, disk, outbox, .. } = &mut *state;
@@ -406,17 +402,17 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Enables or disables tracing. Disabling it saves the cost of building events that are never read.
-    pub fn set_tracing(&self, on: bool) {
+    pub(crate) fn set_tracing(&self, on: bool) {
         self.0.state.borrow_mut().outbox.set_tracing(on);
     }
 
     /// Installs a callback that observes every frame sent or received, or removes it if `tap` is `None`.
-    pub fn set_tap(&self, tap: Option<Tap>) {
+    pub(crate) fn set_tap(&self, tap: Option<Tap>) {
         self.0.state.borrow_mut().tap = tap;
     }
 
     /// Waits until the state machine has traced at least one event, then removes and returns all buffered events.
-    pub async fn traced(&self) -> Vec<Traced> {
+    pub(crate) async fn traced(&self) -> Vec<Traced> {
         loop {
             let events = std::mem::take(&mut self.0.state.borrow_mut().traced);
             if !events.is_empty() {
@@ -427,7 +423,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Removes and returns the buffered trace events, each labelled with this node's ID. Does not wait.
-    pub fn take_events(&self) -> Vec<Event> {
+    pub(crate) fn take_events(&self) -> Vec<Event> {
         let node = self.0.me;
         let traced = std::mem::take(&mut self.0.state.borrow_mut().traced).into_iter();
         traced.map(|t| Event { id: t.id, at: t.at, node, cause: t.cause, kind: t.kind }).collect()
@@ -438,14 +434,14 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow().peers.address(id)
     }
 
-    pub fn counters(&self) -> Counters {
+    pub(crate) fn counters(&self) -> Counters {
         let state = self.0.state.borrow();
         Counters { connections: state.conns.len() as u64, ..state.counters }
     }
 
     /// Replaces the injected network faults (cut or delayed links) with those in `table`, for current and future
     /// connections.
-    pub fn set_links(&self, table: &LinkTable) {
+    pub(crate) fn set_links(&self, table: &LinkTable) {
         let mut state = self.0.state.borrow_mut();
         state.links = Links::new(self.0.me, table);
         self.0.remote.borrow().iter().for_each(|store| store.set_fault(table.remote_storage));
@@ -457,7 +453,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Waits until the state machine has handled an input since the previous call. The caller can then check for new
     /// results.
-    pub async fn wait_for_activity(&self) {
+    pub(crate) async fn wait_for_activity(&self) {
         self.0.stirred.notified().await;
     }
 
@@ -465,7 +461,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     ///
     /// # Panics
     /// Panics if the state machine panicked, so that a bug in one task ends the whole driver.
-    pub async fn exited(&self) {
+    pub(crate) async fn exited(&self) {
         while !self.0.exited.get() {
             assert!(!self.0.panicked.get(), "the state machine panicked");
             self.0.exit.notified().await;
@@ -473,7 +469,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Whether the state machine has exited.
-    pub fn has_exited(&self) -> bool {
+    pub(crate) fn has_exited(&self) -> bool {
         self.0.exited.get()
     }
 

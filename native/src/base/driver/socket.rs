@@ -53,15 +53,9 @@ pub(crate) struct Acceptor {
     pub(crate) serves_localhost: bool,
 }
 
-impl Acceptor {
-    pub(super) fn plaintext(kind: Listener) -> Self {
-        Self { kind, name: None, tls: None, login_frame_max: None, serves_localhost: false }
-    }
-}
-
 /// Creates a socket bound to `address` that is not listening yet. Connections to it are refused until the caller starts
 /// listening.
-pub fn take(address: SocketAddr) -> io::Result<TcpSocket> {
+pub(crate) fn take(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     // Connections of a previous process may still be in TIME_WAIT.
     socket.set_reuseaddr(true)?;

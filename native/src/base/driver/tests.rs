@@ -100,7 +100,8 @@ fn with_echo(
         let outbox = Outbox::new(NodeId(1), 0, false);
         let start = |_: &mut Ctx<'_>| Ok::<_, Infallible>(echo);
         let driver = Driver::start(NodeId(1), NoFiles, outbox, Clock::start(), limits, no_jobs, start).unwrap();
-        driver.serve(port, Listener::Broker);
+        let kind = Listener::Broker;
+        driver.serve(port, Acceptor { kind, name: None, tls: None, login_frame_max: None, serves_localhost: false });
         // macOS may not respond at all on a port that is only bound.
         let early = TcpStream::connect_timeout(&address, Duration::from_secs(1));
         assert!(early.is_err(), "no connection succeeds until the machine listens");

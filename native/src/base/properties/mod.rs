@@ -63,7 +63,7 @@ pub struct ServerConfig {
 
 /// An invalid configuration value.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub struct BadValue {
+pub(crate) struct BadValue {
     /// Empty if the error concerns several settings, which `allowed` then names.
     pub key: String,
     pub value: String,
@@ -86,7 +86,7 @@ fn bad(key: &str, value: &str, allowed: impl Into<String>) -> BadValue {
 
 /// Parses a Java properties file into key-value pairs, with trimmed values. The last value of a repeated key wins. A
 /// malformed `\u` escape is kept as written.
-pub fn parse(text: &str) -> Vec<(String, String)> {
+pub(crate) fn parse(text: &str) -> Vec<(String, String)> {
     let pairs = java::pairs(java::entries(text.as_bytes()));
     pairs.into_iter().map(|(key, text)| (key, value::trim(&text).to_owned())).collect()
 }
@@ -109,7 +109,7 @@ pub(crate) fn data_dir(pairs: &[(String, String)]) -> PathBuf {
 
 /// Builds and validates a node's configuration from the key-value `pairs` of its `server.properties`. As in Kafka, an
 /// unknown key only causes a warning, and an invalid value is an error. Config providers are resolved first.
-pub fn read(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
+pub(crate) fn read(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
     read_in(pairs, &Environment::default())
 }
 
@@ -136,7 +136,7 @@ fn read_resolved(pairs: &[(String, String)], environment: &Environment) -> Resul
 }
 
 /// Validates one `KEY=VALUE` from the command line. Returns a warning if the key is unknown or has no effect.
-pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
+pub(crate) fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     if providers::is_involved(key, value) {
         return Ok(None);
     }
@@ -397,7 +397,7 @@ const LIST_THE_VOTERS: &str =
     "list the voters in controller.quorum.voters=ID@HOST:PORT,..., or set controller.quorum.bootstrap.servers";
 
 /// Parses `HOST:PORT`, `[IPV6]:PORT` or `:PORT`.
-pub fn address_of(text: &str) -> Option<Endpoint> {
+pub(crate) fn address_of(text: &str) -> Option<Endpoint> {
     let (host, port) = text.trim().rsplit_once(':')?;
     let host = host.trim_start_matches('[').trim_end_matches(']');
     Some(Endpoint { host: host.to_owned(), port: port.parse().ok()? })

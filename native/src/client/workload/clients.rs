@@ -38,7 +38,7 @@ const TICK: Duration = Duration::from_millis(50);
 /// The new events and current state of a lesson's producers and consumers on a real cluster. It is sent periodically to
 /// the supervisor, which manages the cluster's processes.
 #[derive(Debug, Default)]
-pub struct ClientsReport {
+pub(crate) struct ClientsReport {
     pub events: Vec<Event>,
     /// The clients' lifecycle events (started, killed, asked to stop, stopped), each with its time and the client's ID.
     pub happened: Vec<(Time, NodeId, EventKind)>,
@@ -47,14 +47,14 @@ pub struct ClientsReport {
 
 /// A request to a lesson's clients, such as producing a record or killing a consumer, with the channel on which its
 /// result is returned.
-pub type Order = (Action, oneshot::Sender<Result<(), String>>);
+pub(crate) type Order = (Action, oneshot::Sender<Result<(), String>>);
 
 /// Starts the scenario's producers and consumers on a new thread, connected to the cluster at `bootstrap`. The thread
 /// regularly passes the clients' new events and current state to the `tell` callback.
 ///
 /// Returns a channel for sending actions to the clients, such as producing a record. Dropping the channel stops the
 /// clients, and the consumers leave their groups.
-pub fn start(
+pub(crate) fn start(
     scenario: Scenario,
     bootstrap: impl Into<Target>,
     clock: Clock,

@@ -24,7 +24,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Creates the topics of `scenario` that do not yet exist on the cluster at `bootstrap`. Blocks until the cluster has
 /// responded.
-pub fn create_topics(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outcome {
+pub(crate) fn create_topics(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outcome {
     let target = bootstrap.into();
     for topic in &scenario.topics {
         let action = Action::CreateTopic {
@@ -46,7 +46,7 @@ pub fn create_topics(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outco
 ///
 /// # Errors
 /// Fails if another consumer remains in one of the groups.
-pub fn delete_groups(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outcome {
+pub(crate) fn delete_groups(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outcome {
     let applications = scenario.applications().map(|application| &application.consumer);
     let readers = scenario.consumers().chain(applications);
     let ours: SortedSet<&str> = readers.filter_map(|consumer| consumer.group_id.as_deref()).collect();

@@ -9,7 +9,7 @@ use crate::base::{origin::is_own_host, random::random_secret};
 
 /// The token of one run of the web server, and whether visitors must already know it.
 #[derive(Clone, Debug)]
-pub struct Access {
+pub(crate) struct Access {
     address: SocketAddr,
     token: Secret,
     is_required: bool,
@@ -20,7 +20,7 @@ pub struct Access {
 impl Access {
     /// Generates the token for a page that is bound to `address`. Visitors must bring the token if other machines can
     /// reach the page, or if the cluster is secured, because the page then acts with the owner's credentials.
-    pub fn new(address: SocketAddr, is_secured: bool) -> Self {
+    pub(crate) fn new(address: SocketAddr, is_secured: bool) -> Self {
         let is_exposed = !address.ip().is_loopback();
         let names = if is_exposed { vec![machine_name()] } else { Vec::new() };
         Self { address, token: random_secret(), is_required: is_secured || is_exposed, names }
@@ -48,7 +48,7 @@ impl Access {
     }
 
     /// Returns the URL of the live page, with the token if visitors need it.
-    pub fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         self.url_of("live")
     }
 

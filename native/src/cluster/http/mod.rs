@@ -7,7 +7,7 @@ mod faults;
 mod live;
 mod page;
 
-pub use access::Access;
+pub(crate) use access::Access;
 pub(crate) use address::listen;
 pub use page::Files;
 
@@ -62,7 +62,12 @@ pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files)
 }
 
 /// Like [`serve`], but admits the visitors that `access` admits.
-pub async fn serve_with(listener: StdListener, cluster: Option<Handle>, files: Files, access: Access) -> Outcome {
+pub(crate) async fn serve_with(
+    listener: StdListener,
+    cluster: Option<Handle>,
+    files: Files,
+    access: Access,
+) -> Outcome {
     serve_on(Sockets::of(listener).doing(|| "cannot serve the page".into())?, cluster, files, access).await
 }
 

@@ -37,7 +37,7 @@ use crate::{
 /// A change to the brokers of a running cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "change", rename_all = "snake_case")]
-pub enum BrokerChange {
+pub(crate) enum BrokerChange {
     /// Creates and starts a broker with the next unused ID.
     Add { rack: Option<String> },
     /// Fails if the broker cannot be removed, and changes nothing.

@@ -17,7 +17,7 @@ use lab_runtime::view::{Action, ActiveView};
 use serde::{Deserialize, Serialize};
 use tokio::net::UnixListener;
 
-pub use super::brokers::BrokerChange;
+pub(crate) use super::brokers::BrokerChange;
 use super::{
     Handle,
     faults::{FaultChange, ListedFault},
@@ -31,7 +31,7 @@ use crate::{
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "ask", rename_all = "snake_case")]
-pub enum Request {
+pub(crate) enum Request {
     Status,
     Act {
         act: Action,
@@ -47,7 +47,7 @@ pub enum Request {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Reply {
+pub(crate) struct Reply {
     pub error: Option<String>,
     pub status: Option<Status>,
     /// The response to [`Request::Assignment`], or `None` if no active controller reported in time.
@@ -86,7 +86,7 @@ pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
 
 /// Creates the control socket in the cluster directory `dir`, and forwards status and action requests from the CLI to
 /// `handle` in a background task. Any existing socket is replaced, because the caller holds the directory's lock.
-pub fn serve(dir: &Path, handle: Handle) -> Outcome {
+pub(crate) fn serve(dir: &Path, handle: Handle) -> Outcome {
     let socket = SocketPath::of(dir)?;
     let path = &socket.path;
     let _ = fs::remove_file(path);
@@ -143,7 +143,7 @@ pub(crate) fn change_faults(dir: &Path, change: FaultChange) -> Outcome<Vec<List
 }
 
 /// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.
-pub fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
+pub(crate) fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
     let none = || {
         Failure::new(format!("no cluster is running in {}", dir.display()))
             .next("Start one with `kafka-lab up`, or specify its directory with --dir.")

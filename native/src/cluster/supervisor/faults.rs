@@ -13,7 +13,7 @@ const MAX_FAULTS: usize = 100;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum FaultChange {
+pub(crate) enum FaultChange {
     List,
     Add(FaultRule),
     /// Removes the rule with this ID.

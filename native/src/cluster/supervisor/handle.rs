@@ -168,7 +168,7 @@ impl Handle {
 
     /// Returns the bytes of a request or response that a node captured for the web page. The parameter `frame` is the
     /// ID of its `Sent` event. Returns `None` if the node no longer has the bytes.
-    pub async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
+    pub(crate) async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
         let (reply, response) = oneshot::channel();
         self.messages.send(Message::Frame(frame, reply)).ok()?;
         response.await.ok().flatten()
@@ -203,7 +203,7 @@ impl Handle {
     }
 
     /// Returns the metrics of all nodes, for `/metrics`.
-    pub async fn metrics(&self) -> Vec<NodeMetrics> {
+    pub(crate) async fn metrics(&self) -> Vec<NodeMetrics> {
         let (reply, response) = oneshot::channel();
         let _ = self.messages.send(Message::Metrics(reply));
         response.await.unwrap_or_default()

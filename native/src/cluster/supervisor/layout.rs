@@ -156,10 +156,10 @@ pub struct NodeEntry {
 }
 
 /// Serde helpers that read and write a node's kind as a `process.roles` value, such as `broker,controller`.
-pub mod process_roles {
+pub(crate) mod process_roles {
     use super::{Deserialize, NodeKind};
 
-    pub const fn text(kind: NodeKind) -> &'static str {
+    pub(crate) const fn text(kind: NodeKind) -> &'static str {
         match kind {
             NodeKind::Controller => "controller",
             NodeKind::Combined => "broker,controller",
@@ -167,11 +167,11 @@ pub mod process_roles {
         }
     }
 
-    pub fn serialize<S: serde::Serializer>(kind: &NodeKind, serializer: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: serde::Serializer>(kind: &NodeKind, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(text(*kind))
     }
 
-    pub fn deserialize<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<NodeKind, D::Error> {
+    pub(crate) fn deserialize<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<NodeKind, D::Error> {
         let names = String::deserialize(deserializer)?;
         let kinds = [NodeKind::Broker, NodeKind::Controller, NodeKind::Combined];
         let wrong = || serde::de::Error::custom(format!("invalid node roles {names:?}"));
@@ -209,7 +209,7 @@ pub struct Layout {
 const HOST: &str = "127.0.0.1";
 
 /// The default cluster directory: `kafka-lab` in the user's data directory.
-pub fn default_dir() -> PathBuf {
+pub(crate) fn default_dir() -> PathBuf {
     let base = directories::BaseDirs::new().map(|dirs| dirs.data_dir().to_owned());
     base.unwrap_or_else(|| PathBuf::from(".")).join("kafka-lab")
 }
@@ -338,7 +338,7 @@ impl Layout {
 
     /// Locks the cluster directory `dir` so that its files can be deleted safely. The lock is held until the returned
     /// file is dropped. Fails if the cluster is still running.
-    pub fn lock_for_removal(dir: &Path) -> Outcome<File> {
+    pub(crate) fn lock_for_removal(dir: &Path) -> Outcome<File> {
         lock(dir)
     }
 
@@ -420,7 +420,7 @@ impl Layout {
     }
 
     /// Returns an (address, node ID) pair for every address that any of the cluster's nodes binds or advertises.
-    pub fn endpoints(&self) -> Vec<(Endpoint, NodeId)> {
+    pub(crate) fn endpoints(&self) -> Vec<(Endpoint, NodeId)> {
         let mut endpoints = Vec::new();
         for entry in &self.file.nodes {
             if let Ok(config) = configs::read(entry) {

@@ -9,7 +9,7 @@ pub(crate) mod brokers;
 mod certificates;
 mod configs;
 mod confine;
-pub mod control;
+pub(crate) mod control;
 pub(crate) mod credentials;
 pub(crate) mod disks;
 pub(crate) mod faults;
@@ -27,7 +27,7 @@ mod reports;
 pub(crate) mod set_aside;
 mod shutdown;
 mod socket_path;
-pub mod status;
+pub(crate) mod status;
 pub(crate) mod stopping;
 pub(crate) mod temporary;
 pub(crate) mod tiered;
@@ -82,7 +82,7 @@ const ACTION_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// Starts, monitors and stops the node processes of a local cluster, and applies users' actions to them. Other code
 /// reaches it through a `Handle`.
-pub struct Supervisor {
+pub(crate) struct Supervisor {
     layout: Layout,
     clock: Clock,
     nodes: SortedMap<NodeId, NodeProcess>,
@@ -138,7 +138,7 @@ struct PendingFrame {
 }
 
 impl Supervisor {
-    pub fn new(layout: Layout) -> (Self, Handle) {
+    pub(crate) fn new(layout: Layout) -> (Self, Handle) {
         let remote_storage = tiered::is_enabled(&layout.file).then(Default::default);
         let (messages, inbox) = mpsc::unbounded_channel();
         let (publish_view, view) = watch::channel(Arc::default());
@@ -192,7 +192,7 @@ impl Supervisor {
 
     /// Starts all nodes and supervises them until the future `stop` completes, then shuts them down. Calls `on_ready`
     /// once, when every broker is registered and unfenced. Fails if a node does not start.
-    pub async fn run(mut self, stop: impl Future<Output = ()>, on_ready: impl FnOnce()) -> Outcome {
+    pub(crate) async fn run(mut self, stop: impl Future<Output = ()>, on_ready: impl FnOnce()) -> Outcome {
         self.failed = self.start_all().err();
         self.supervise(stop, on_ready).await
     }
@@ -247,7 +247,7 @@ impl Supervisor {
     }
 
     /// Sets the URL of the cluster's web page, which is stored in `cluster.json` and shown by `kafka-lab status`.
-    pub fn set_http(&mut self, address: String) {
+    pub(crate) fn set_http(&mut self, address: String) {
         self.layout.file.http = Some(address);
     }
 
@@ -257,13 +257,13 @@ impl Supervisor {
     }
 
     /// Sets whether nodes started from now on record their inputs, for `kafka-lab replay`.
-    pub fn set_recording(&mut self, recording: bool) {
+    pub(crate) fn set_recording(&mut self, recording: bool) {
         self.recording = recording;
     }
 
     /// Sets the metrics port of node 1, or disables per-node metrics with `None`. Every other node uses `port + ID -
     /// 1`. Applies only to nodes that are started after this call.
-    pub fn set_metrics_port(&mut self, port: Option<u16>) {
+    pub(crate) fn set_metrics_port(&mut self, port: Option<u16>) {
         self.metrics_port = port;
     }
 
@@ -450,7 +450,7 @@ impl Supervisor {
 
 /// Returns the metrics port of `node`. Node 1 gets `first`, and later nodes count up from it, as listener ports do.
 /// Fails if the port would exceed 65535.
-pub fn metrics_port(first: u16, node: NodeId) -> Outcome<u16> {
+pub(crate) fn metrics_port(first: u16, node: NodeId) -> Outcome<u16> {
     let port = i32::from(first) + node.0 - 1;
     u16::try_from(port).map_err(|_| {
         Failure::usage(format!("--metrics-port {first} leaves no port for node {node}: {port} is above 65535"))

@@ -63,7 +63,7 @@ struct CheckedNode<'a> {
 impl Layout {
     /// Prepares every node for its start, except a broker whose disk has failed. Fails before it formats any if the
     /// controllers lack the cluster's metadata.
-    pub fn format_nodes(&self) -> Outcome {
+    pub(crate) fn format_nodes(&self) -> Outcome {
         let working: Vec<_> = self.file.nodes.iter().filter(|entry| !disks::has_failed(entry)).collect();
         self.prepare(&working, if self.existed { Missing::Unexpected } else { Missing::Expected })
     }

@@ -66,7 +66,7 @@ pub struct NodeStatus {
 
 /// Builds the output of `kafka-lab status` from a snapshot of the cluster. The cluster ID, the bootstrap and page
 /// addresses, and each node's roles and memory use are left for the caller to fill in.
-pub fn of(view: &ClusterView) -> Status {
+pub(crate) fn of(view: &ClusterView) -> Status {
     let mut status = Status::default();
     let active = view.running_controller();
     if active.is_none() {

@@ -40,7 +40,7 @@ pub enum Order {
 /// A message from a node to the supervisor.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "news", rename_all = "snake_case")]
-pub enum NodeMessage {
+pub(crate) enum NodeMessage {
     Report(Box<Report>),
     Events {
         events: Vec<Event>,
@@ -56,7 +56,7 @@ pub enum NodeMessage {
 /// A request or response that a node captured for display on the web page. `hex` holds its first bytes in hexadecimal,
 /// and `len` is its full length.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CapturedFrame {
+pub(crate) struct CapturedFrame {
     pub hex: String,
     pub len: u32,
 }
@@ -122,7 +122,7 @@ impl Lines {
 impl Report {
     /// Completes a partial status report with the lists of replicas, groups and partitions from `before`, the node's
     /// previous report. Does nothing if this report is already complete.
-    pub fn complete_from(&mut self, before: Self) {
+    pub(crate) fn complete_from(&mut self, before: Self) {
         if self.whole {
             return;
         }

@@ -1,7 +1,5 @@
 //! A node's own HTTP server, with `/metrics` and `/healthz`.
 
-use std::net::{SocketAddr, TcpListener as StdListener};
-
 use axum::{Router, extract::State, routing::get};
 use lab_common::id::Endpoint;
 use tokio::sync::{mpsc, oneshot};

@@ -15,13 +15,10 @@ use crate::base::{
     random::random_u64,
 };
 
-/// Writes `meta.properties` and the bootstrap metadata records into the node's metadata directory, and formats
-/// those of its other log directories that are not formatted yet.
-pub fn format(config: &ServerConfig, cluster_id: &str) -> Outcome<node::MetaProperties> {
-    format_with(config, cluster_id, &BTreeMap::new(), &[])
-}
-
-/// Like [`format()`], but the levels in `features` replace the default levels of those features, and the
+/// Writes `meta.properties` and the bootstrap metadata records into the node's metadata directory, and formats those of
+/// its other log directories that are not formatted yet.
+///
+/// The levels in `features` replace the default levels of those features, and the
 /// cluster starts with the SCRAM `credentials`.
 pub(crate) fn format_with(
     config: &ServerConfig,

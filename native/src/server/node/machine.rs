@@ -197,7 +197,7 @@ async fn run<M: Viewed>(
     };
     security::enable_tls(&driver, plan.id, plan.tls);
     driver.set_remote_store(plan.remote);
-    plan.ports.into_iter().for_each(|(port, acceptor)| driver.serve_as(port, acceptor));
+    plan.ports.into_iter().for_each(|(port, acceptor)| driver.serve(port, acceptor));
     let requests = Requests::shared();
     driver.set_tap(Some(tap(&requests, None)));
     let _ = tell_started.send(Ok(()));

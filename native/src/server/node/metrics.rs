@@ -21,7 +21,7 @@ use crate::server::node::{self, channel::Report};
 /// The data that `/metrics` exports for one node: whether the node is running, and its latest status report if there is
 /// one.
 #[derive(Clone, Debug, Default)]
-pub struct NodeMetrics {
+pub(crate) struct NodeMetrics {
     pub node: NodeId,
     pub up: bool,
     pub report: Option<Report>,
@@ -68,7 +68,7 @@ struct QuantileLabel {
 
 /// Builds the HTTP response for `/metrics`: the metrics of `nodes` in the OpenMetrics text format that Prometheus
 /// reads.
-pub fn response(nodes: &[NodeMetrics]) -> Response {
+pub(crate) fn response(nodes: &[NodeMetrics]) -> Response {
     let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     ([(header::CONTENT_TYPE, content_type)], text(nodes)).into_response()
 }

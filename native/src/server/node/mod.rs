@@ -50,7 +50,7 @@ use self::{
     machine::{Detail, MachineRequest, Plan, Running, Viewed},
     metrics::NodeMetrics,
 };
-pub use self::{config::read_config, format::format, listen::bind};
+pub use self::{config::read_config, listen::bind};
 pub(crate) use self::{
     format::{format_new_dirs, format_with, format_with_voters},
     listen::{Ports, check_ports},
@@ -415,7 +415,7 @@ async fn report(machines: &[Running], detail: Detail) -> Report {
 }
 
 /// Whether the node is ready: its broker is unfenced and has metadata, and its controller knows the quorum leader.
-pub fn is_ready(report: &Report) -> bool {
+pub(crate) fn is_ready(report: &Report) -> bool {
     report.broker.as_ref().is_none_or(|broker| !broker.fenced && broker.metadata_offset > 0)
         && report.controller.as_ref().is_none_or(|controller| controller.leader.is_some())
 }

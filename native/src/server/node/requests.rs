@@ -42,7 +42,7 @@ pub struct RequestMetrics {
 impl RequestMetrics {
     /// Merges the per-API metrics in `more` into `all`, to combine a node's broker and controller. Counts and total
     /// times are summed, and the higher value of each percentile is kept.
-    pub fn merge(all: &mut Vec<Self>, more: Vec<Self>) {
+    pub(crate) fn merge(all: &mut Vec<Self>, more: Vec<Self>) {
         for other in more {
             match all.iter_mut().find(|known| known.request == other.request) {
                 Some(known) => {

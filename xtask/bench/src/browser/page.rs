@@ -12,7 +12,7 @@ use xtask_chromium::Chromium;
 use crate::usage;
 
 /// Measures the simulator's speed in Chromium on the served page, and the page's frame time with a large cluster.
-pub fn chromium(binary: &Path) -> Result<()> {
+pub(crate) fn chromium(binary: &Path) -> Result<()> {
     let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
         print_status("chromium or chromedriver not found: skipping the browser benchmarks");
         return Ok(());

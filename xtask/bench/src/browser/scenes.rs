@@ -36,7 +36,7 @@ const EIGHT_APPLICATIONS: &str = "pipelines,application T5 steps=\"upsert invoic
 const TARGET_OPEN_MS: u64 = 300;
 const TARGET_TRY_MS: u64 = 1000;
 
-pub fn scenes(binary: &Path) -> Result<()> {
+pub(crate) fn scenes(binary: &Path) -> Result<()> {
     let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
         print_status("chromium or chromedriver not found: skipping the scene benchmarks");
         return Ok(());

@@ -37,7 +37,7 @@ const DELETE_ACLS: i16 = 31;
 const SHARE_ACKNOWLEDGE: i16 = 79;
 
 /// Returns a node's settings. Connections to its plaintext listener are anonymous, and so act as a super user.
-pub fn properties(addresses: &Addresses, allow_if_no_acl: bool) -> Properties {
+pub(super) fn properties(addresses: &Addresses, allow_if_no_acl: bool) -> Properties {
     let Addresses { plaintext, sasl, controller } = addresses;
     let users = USERS.map(|user| format!("user_{user}=\"{user}\"")).join(" ");
     let jaas = format!(
@@ -64,7 +64,7 @@ pub fn properties(addresses: &Addresses, allow_if_no_acl: bool) -> Properties {
 }
 
 /// Gives each of a round's `requests` a user, and inserts the super user's requests that replace and list the ACLs.
-pub fn secure(pair: &Pair, served: &Served, requests: &[Request], seed: u64) -> Vec<Request> {
+pub(super) fn secure(pair: &Pair, served: &Served, requests: &[Request], seed: u64) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed ^ 0xac1);
     let probes = probes(pair, served);
     let mut all = Vec::new();
@@ -95,7 +95,7 @@ fn is_comparable(pair: &Pair, request: &Request) -> bool {
 }
 
 /// Returns the request that deletes every ACL.
-pub fn delete_all(pair: &Pair) -> Request {
+pub(super) fn delete_all(pair: &Pair) -> Request {
     let any = json!({ "ResourceTypeFilter": 1, "ResourceNameFilter": null, "PatternTypeFilter": 1,
         "PrincipalFilter": null, "HostFilter": null, "Operation": 1, "PermissionType": 1 });
     pair.request(DELETE_ACLS, 3, &json!({ "Filters": [any] }))

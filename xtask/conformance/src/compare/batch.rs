@@ -10,7 +10,7 @@ use super::{
 /// The specification of a test record batch, in which any field may be deliberately invalid. Fields that are `None` are
 /// computed as a client would compute them.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Batch {
+pub(super) struct Batch {
     pub base_offset: i64,
     /// The amount added to the batch's length field to corrupt it. Zero gives the correct length.
     pub length_off_by: i32,
@@ -36,7 +36,7 @@ pub struct Batch {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Record {
+pub(super) struct Record {
     pub length_off_by: i64,
     pub attributes: u8,
     pub timestamp_delta: i64,
@@ -51,7 +51,7 @@ pub struct Record {
 /// The content of a test record's key or value, or of a header's key or value. It may be null or deliberately
 /// malformed.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Blob {
+pub(super) enum Blob {
     Null,
     Of(&'static str),
     /// A malformed key or value: its length prefix is this number, but no content follows it.
@@ -59,7 +59,7 @@ pub enum Blob {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Damage {
+pub(super) enum Damage {
     Cut(usize),
     Append(Vec<u8>),
     Prepend(Vec<u8>),
@@ -72,7 +72,7 @@ pub enum Damage {
 
 /// The default timestamp of test records: a fixed time in the past, in Unix milliseconds. Retention is disabled on the
 /// compared brokers, so these records never expire.
-pub const TIMESTAMP: i64 = 1_700_000_000_000;
+pub(super) const TIMESTAMP: i64 = 1_700_000_000_000;
 
 impl Default for Batch {
     fn default() -> Self {
@@ -116,12 +116,12 @@ impl Default for Record {
 
 impl Batch {
     /// Creates a valid batch of `count` records.
-    pub fn of(count: i64) -> Self {
+    pub(super) fn of(count: i64) -> Self {
         let record = |n| Record { offset_delta: n, timestamp_delta: n, ..Record::default() };
         Self { records: (0..count).map(record).collect(), ..Self::default() }
     }
 
-    pub fn bytes(&self, names: &Names) -> Vec<u8> {
+    pub(super) fn bytes(&self, names: &Names) -> Vec<u8> {
         let mut plain: Vec<u8> = self.records.iter().flat_map(Record::bytes).collect();
         damage(&mut plain, &self.plain);
         let mut compressed = codec::compress(self.codec, &plain);
@@ -151,7 +151,7 @@ impl Batch {
 
     /// Returns simpler variants of this batch, as candidates for minimizing a failing test case. Each variant removes
     /// one record, removes one corruption or resets one field.
-    pub fn simpler(&self) -> Vec<Self> {
+    pub(super) fn simpler(&self) -> Vec<Self> {
         let mut all = Vec::new();
         let mut offer = |change: &dyn Fn(&mut Self)| {
             let mut other = self.clone();
@@ -200,7 +200,7 @@ impl Batch {
 
     /// Returns a one-line description of this test batch for reports. It gives the record count, and only those fields
     /// that differ from what a normal client would send.
-    pub fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         let plain = Self::default();
         let mut words = vec![format!("{} records", self.records.len())];
         let mut say = |name: &str, what: String, differs: bool| {
@@ -284,7 +284,7 @@ fn damage(bytes: &mut Vec<u8>, all: &[Damage]) {
 
 /// Describes the record batches in `bytes` as an array of strings, one per batch, for comparing two brokers' responses.
 /// Checksum values and compressed sizes are omitted because they depend on the compressor.
-pub fn describe(mut bytes: &[u8]) -> Value {
+pub(super) fn describe(mut bytes: &[u8]) -> Value {
     let (mut batches, mut has_dead_letters) = (Vec::new(), false);
     while !bytes.is_empty() {
         let Some((batch, rest)) = split_batch(bytes) else {
@@ -307,7 +307,7 @@ pub fn describe(mut bytes: &[u8]) -> Value {
 }
 
 /// Whether an item that [`describe`] returned is a transactional control batch.
-pub fn is_marker(batch: &Value) -> bool {
+pub(super) fn is_marker(batch: &Value) -> bool {
     batch.as_text().contains(" crc true attributes 0x30 ")
 }
 

@@ -3,7 +3,7 @@
 use std::io::{Read, Write};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Codec {
+pub(super) enum Codec {
     None,
     Gzip,
     /// Snappy with the xerial block framing that the Java client writes, as opposed to the raw Snappy (`BareSnappy`)
@@ -17,7 +17,7 @@ pub enum Codec {
 }
 
 impl Codec {
-    pub fn bits(self) -> i16 {
+    pub(super) fn bits(self) -> i16 {
         match self {
             Self::None => 0,
             Self::Gzip => 1,
@@ -28,7 +28,7 @@ impl Codec {
         }
     }
 
-    pub fn of_bits(attributes: i16) -> Option<Self> {
+    pub(super) fn of_bits(attributes: i16) -> Option<Self> {
         [Self::None, Self::Gzip, Self::Snappy, Self::Lz4, Self::Zstd].get((attributes & 7) as usize).copied()
     }
 }
@@ -37,7 +37,7 @@ impl Codec {
 /// version and minimum compatible version.
 const XERIAL: &[u8] = b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 
-pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
+pub(super) fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
     let bare = |plain: &[u8]| snap::raw::Encoder::new().compress_vec(plain).expect("small enough");
     match codec {
         Codec::None | Codec::Unknown(_) => plain.to_vec(),
@@ -66,7 +66,7 @@ pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
 
 /// Decompresses `compressed` with `codec`. If a gzip, LZ4 or zstd stream breaks off, returns the bytes decoded so far.
 /// Returns `None` for an unknown codec, invalid Snappy data or an invalid zstd header.
-pub fn decompress(codec: Codec, compressed: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn decompress(codec: Codec, compressed: &[u8]) -> Option<Vec<u8>> {
     let mut plain = Vec::new();
     match codec {
         Codec::None => plain = compressed.to_vec(),

@@ -9,7 +9,7 @@ use super::{
 };
 
 /// Decodes a response frame, and returns its correlation id and body.
-pub fn response(api: &Api, version: i16, frame: &[u8]) -> Result<(i32, Value)> {
+pub(super) fn response(api: &Api, version: i16, frame: &[u8]) -> Result<(i32, Value)> {
     let mut reader = Reader { bytes: frame, version };
     let correlation_id = reader.int(4)? as i32;
     let flexible = api.response.flexible.contains(version);

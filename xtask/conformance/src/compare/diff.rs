@@ -8,7 +8,7 @@ use super::{
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub(super) struct Difference {
     /// The path of the response field that differs, such as `topics[~a].partitions[0].errorCode`. Brackets identify an
     /// array item, and `~` stands for the prefix of the test's generated names.
     pub path: String,
@@ -19,7 +19,7 @@ pub struct Difference {
 impl Difference {
     /// Returns the field path without array keys, such as `topics.partitions.errorCode`, so that differences in the
     /// same field can be grouped.
-    pub fn kind(&self) -> String {
+    pub(super) fn kind(&self) -> String {
         let mut kind = String::new();
         let mut depth = 0;
         for c in self.path.chars() {
@@ -33,7 +33,7 @@ impl Difference {
     }
 }
 
-pub fn diff(fields: &[Field], kafka: &Value, lab: &Value, version: i16) -> Vec<Difference> {
+pub(super) fn diff(fields: &[Field], kafka: &Value, lab: &Value, version: i16) -> Vec<Difference> {
     let mut found = Vec::new();
     Diff { version, found: &mut found }.structs(fields, kafka, lab, "");
     found

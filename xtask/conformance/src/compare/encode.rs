@@ -10,7 +10,7 @@ use super::{
 
 /// Encodes the header and body of `request`, without the length prefix. The request contains placeholders for names and
 /// ids, and the mapping `names` supplies the target cluster's real values.
-pub fn frame(api: &Api, request: &Request, correlation_id: i32, names: &Names) -> Vec<u8> {
+pub(super) fn frame(api: &Api, request: &Request, correlation_id: i32, names: &Names) -> Vec<u8> {
     let version = request.version;
     let flexible = api.request.flexible.contains(version);
     let mut out = Vec::new();
@@ -129,7 +129,7 @@ impl Writer<'_> {
 }
 
 /// Whether a field holds the id of an idempotent producer.
-pub fn is_producer(field: &Field) -> bool {
+pub(super) fn is_producer(field: &Field) -> bool {
     field.entity == "producerId" || field.name == "ProducerId"
 }
 
@@ -166,7 +166,7 @@ fn tags(tagged: &[(u32, Vec<u8>)], unknown: bool, out: &mut Vec<u8>) {
     }
 }
 
-pub fn uvarint(mut value: u64, out: &mut Vec<u8>) {
+pub(super) fn uvarint(mut value: u64, out: &mut Vec<u8>) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
         value >>= 7;
@@ -174,6 +174,6 @@ pub fn uvarint(mut value: u64, out: &mut Vec<u8>) {
     out.push(value as u8);
 }
 
-pub fn varint(value: i64, out: &mut Vec<u8>) {
+pub(super) fn varint(value: i64, out: &mut Vec<u8>) {
     uvarint(((value << 1) ^ (value >> 63)) as u64, out);
 }

@@ -1,6 +1,6 @@
 //! The names of Kafka's error codes (`Errors`), in order from -1.
 
-pub fn name(code: i64) -> String {
+pub(super) fn name(code: i64) -> String {
     let at = usize::try_from(code + 1).ok();
     at.and_then(|at| NAMES.get(at)).map_or_else(|| code.to_string(), |name| (*name).to_owned())
 }

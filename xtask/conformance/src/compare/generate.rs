@@ -15,21 +15,21 @@ use super::{
 
 /// The topics that each test round creates, without the round's name prefix. Topic `n` has the placeholder id
 /// `names::topic_id(n)`. The name `u` is left out, so that requests can use it as an unknown topic.
-pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
+pub(super) const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 /// The only quota of an IP address (KIP-612).
-pub const IP_RATE: &str = "connection_creation_rate";
+pub(super) const IP_RATE: &str = "connection_creation_rate";
 /// Addresses that no client uses (RFC 5737). The first and the last are the same.
-pub const IPS: [&str; 3] = ["192.0.2.7", "192.0.2.8", "::ffff:192.0.2.7"];
+pub(super) const IPS: [&str; 3] = ["192.0.2.7", "192.0.2.8", "::ffff:192.0.2.7"];
 
-pub struct Generator<'a> {
+pub(super) struct Generator<'a> {
     pub rng: &'a mut Rng,
     pub api: &'a Api,
     pub version: i16,
 }
 
 impl Generator<'_> {
-    pub fn body(&mut self) -> Value {
+    pub(super) fn body(&mut self) -> Value {
         let fields = self.api.request.fields.clone();
         self.fields(&fields)
     }
@@ -312,7 +312,7 @@ impl Generator<'_> {
 
 /// Gives the generated config entry `config` a random key and, unless its value is null, a random value for that key.
 /// `resource_type` is a `ConfigResource.Type` id, such as 2 for a topic.
-pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
+pub(super) fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {
         Value::Struct(values) => {

@@ -8,7 +8,7 @@ use super::{
     names,
 };
 
-pub fn valid(rng: &mut Rng) -> Batch {
+pub(super) fn valid(rng: &mut Rng) -> Batch {
     let mut batch = Batch::of(rng.i64(1..4));
     batch.codec = pick(
         rng,
@@ -45,7 +45,7 @@ pub fn valid(rng: &mut Rng) -> Batch {
 const LONG: &str = "the same words again and again, the same words again and again, the same words again and again";
 
 /// Generates a random record batch with one or two defects in its header, its records or its compression framing.
-pub fn malformed(rng: &mut Rng) -> Batch {
+pub(super) fn malformed(rng: &mut Rng) -> Batch {
     let mut batch = valid(rng);
     for _ in 0..rng.u8(1..3) {
         match rng.u8(..24) {

@@ -8,7 +8,7 @@ use fastrand::Rng;
 /// columns separated by `|`: resource type, name, value type, default, allowed values and further details.
 const KEYS: &str = include_str!("../../../../core/protocol/src/config/keys.txt");
 
-pub struct Key {
+pub(super) struct Key {
     /// The type of resource that the key configures: `topic`, `broker`, `group` or `client-metrics`.
     pub resource: &'static str,
     pub name: &'static str,
@@ -20,7 +20,7 @@ pub struct Key {
 
 impl Key {
     /// Whether the key can be changed at runtime.
-    pub fn is_dynamic(&self) -> bool {
+    pub(super) fn is_dynamic(&self) -> bool {
         self.resource != "broker" || matches!(self.changes, "cluster-wide" | "per-broker")
     }
 }
@@ -38,7 +38,7 @@ static TABLE: LazyLock<Vec<Key>> = LazyLock::new(|| {
 
 /// Returns a random configuration key for `resource_type`, which is Kafka's `ConfigResource.Type` id (2 for a topic, 4
 /// for a broker). Occasionally returns an invalid key or one of another resource type.
-pub fn name(rng: &mut Rng, resource_type: i64) -> String {
+pub(super) fn name(rng: &mut Rng, resource_type: i64) -> String {
     let resource = match resource_type {
         4 => "broker",
         8 => {
@@ -62,7 +62,7 @@ pub fn name(rng: &mut Rng, resource_type: i64) -> String {
 }
 
 /// Returns a random value for the configuration key `name`. It is usually valid, but may be out of range or malformed.
-pub fn value(rng: &mut Rng, name: &str) -> String {
+pub(super) fn value(rng: &mut Rng, name: &str) -> String {
     if rng.bool()
         && let Some((_, known)) = KNOWN.iter().find(|(known, _)| *known == name)
     {

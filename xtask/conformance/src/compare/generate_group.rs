@@ -13,7 +13,7 @@ use super::{
 
 /// Returns a request body, or `None` if the general generator serves the API. With `for_streams`, offset commits go to
 /// streams groups.
-pub fn body(rng: &mut Rng, api: &Api, for_streams: bool) -> Option<Value> {
+pub(super) fn body(rng: &mut Rng, api: &Api, for_streams: bool) -> Option<Value> {
     let mut generator = Generator(rng);
     let fields = match api.name() {
         "ConsumerGroupHeartbeat" => generator.consumer_heartbeat(),

@@ -19,36 +19,36 @@ use super::{
 };
 
 /// The APIs of a round that concentrates on groups. An API that is listed twice is sent twice as often.
-pub const KEYS: [i16; 32] = [
+pub(super) const KEYS: [i16; 32] = [
     68, 68, 68, 68, 68, 68, 69, 76, 76, 77, 78, 78, 78, 78, 79, 79, 79, 83, 84, 85, 85, 86, 87, 90, 91, 92, 8, 8, 9,
     13, 42, 47,
 ];
 
 /// The placeholder for a member's current member epoch, or for the next epoch of its share session. A value just below
 /// it stands for a stale epoch.
-pub const CURRENT_EPOCH: i64 = 7_800_000;
+pub(super) const CURRENT_EPOCH: i64 = 7_800_000;
 
-pub const MEMBERS: [&str; 2] = ["m1", "m2"];
+pub(super) const MEMBERS: [&str; 2] = ["m1", "m2"];
 
 /// The resource types of configurations (`ConfigResource.Type`).
-pub const TOPIC: i8 = 2;
-pub const GROUP: i8 = 32;
+pub(super) const TOPIC: i8 = 2;
+pub(super) const GROUP: i8 = 32;
 
 // The types of acknowledgements (`AcknowledgeType`).
 const RELEASE: i64 = 2;
 const REJECT: i64 = 3;
 
 /// Whether the API belongs to consumer, share or streams groups.
-pub fn is_modern(key: i16) -> bool {
+pub(super) fn is_modern(key: i16) -> bool {
     matches!(key, 68 | 69 | 76..=79 | 83..=93)
 }
 
 /// How long to wait for background work, whose end no request shows without changing the group.
-pub const BACKGROUND_WORK: Duration = Duration::from_millis(100);
+pub(super) const BACKGROUND_WORK: Duration = Duration::from_millis(100);
 
 /// Whether a broker may still work on `request` after responding: it resolves a regular expression, initializes share
 /// partitions, releases the records of a closed share session, writes dead letters, or creates internal topics.
-pub fn continues_in_background(api: &Api, request: &Request, outcome: &Outcome) -> bool {
+pub(super) fn continues_in_background(api: &Api, request: &Request, outcome: &Outcome) -> bool {
     let field = |name| request.body.get(&api.request.fields, name);
     outcome.kafka == Received::Closed
         || *field("SubscribedTopicRegex") != Value::Null
@@ -66,13 +66,13 @@ fn acknowledges(topics: &Value, kind: i64) -> bool {
 }
 
 /// Returns the request that sets `settings` on the resource `name` of type `kind`.
-pub fn configure(pair: &Pair, kind: i8, name: &str, settings: &[(&str, &str)]) -> Request {
+pub(super) fn configure(pair: &Pair, kind: i8, name: &str, settings: &[(&str, &str)]) -> Request {
     let configs: Vec<Json> = settings.iter().map(|(key, value)| json!({ "Name": key, "Value": value })).collect();
     pair.request(44, 1, &json!({ "Resources": [{ "ResourceType": kind, "ResourceName": name, "Configs": configs }] }))
 }
 
 /// Returns the requests that make topic `y` the dead-letter queue of the share group (KIP-1191).
-pub fn enable_dead_letters(pair: &Pair, copies_records: bool) -> Vec<Request> {
+pub(super) fn enable_dead_letters(pair: &Pair, copies_records: bool) -> Vec<Request> {
     let (topic, copies) = (of_round("y"), copies_records.to_string());
     let settings =
         [("errors.deadletterqueue.topic.name", &*topic), ("errors.deadletterqueue.copy.record.enable", &copies)];
@@ -83,32 +83,32 @@ pub fn enable_dead_letters(pair: &Pair, copies_records: bool) -> Vec<Request> {
 }
 
 /// Whether `request` is one of those that [`enable_dead_letters`] returns.
-pub fn enables_dead_letters(pair: &Pair, request: &Request) -> bool {
+pub(super) fn enables_dead_letters(pair: &Pair, request: &Request) -> bool {
     request.key == 44 && [false, true].into_iter().any(|copies| enable_dead_letters(pair, copies).contains(request))
 }
 
 /// Returns the request that reads the dead-letter queue.
-pub fn read_dead_letters(pair: &Pair) -> Request {
+pub(super) fn read_dead_letters(pair: &Pair) -> Request {
     let topics = json!([{ "Topic": of_round("y"), "Partitions": [{ "PartitionMaxBytes": 1 << 20 }] }]);
     pair.request(1, 11, &json!({ "Topics": topics }))
 }
 
 /// Whether the response to `request` depends on dead letters, which a broker may still be writing.
-pub fn may_lag(pair: &Pair, request: &Request) -> bool {
+pub(super) fn may_lag(pair: &Pair, request: &Request) -> bool {
     request.key == 90 || *request == read_dead_letters(pair)
 }
 
-pub fn topic_id(n: usize) -> String {
+pub(super) fn topic_id(n: usize) -> String {
     String::from_utf8_lossy(&names::topic_id(n)).into_owned()
 }
 
 /// Returns the name of the connection for `request`. Like a real consumer's, each share session has its own.
-pub fn connection(api: &Api, request: &Request) -> String {
+pub(super) fn connection(api: &Api, request: &Request) -> String {
     let (group, member, is_session) = Epochs::key(api, request);
     if is_session { format!("{group} {member}") } else { String::new() }
 }
 
-pub fn prepare(pair: &mut Pair) -> Result<()> {
+pub(super) fn prepare(pair: &mut Pair) -> Result<()> {
     let from = |partition: i32| json!({ "PartitionIndex": partition, "StartOffset": 0 });
     let offsets = json!([
         { "TopicName": of_round("a"), "Partitions": [from(0), from(1)] },
@@ -135,7 +135,7 @@ pub fn prepare(pair: &mut Pair) -> Result<()> {
 }
 
 /// Returns the requests that read back the state of the groups.
-pub fn state_requests(pair: &Pair) -> Vec<Request> {
+pub(super) fn state_requests(pair: &Pair) -> Vec<Request> {
     let groups = ["k", "s", "g", "e", "n"].map(of_round);
     let all_topics = |group: &str| json!({ "Groups": [{ "GroupId": of_round(group), "Topics": null }] });
     let state = json!([{ "TopicId": topic_id(0), "Partitions": [{ "Partition": 0, "LeaderEpoch": 1 }] }]);
@@ -149,7 +149,7 @@ pub fn state_requests(pair: &Pair) -> Vec<Request> {
 }
 
 /// Removes the members, so that their groups can be deleted.
-pub fn leave(pair: &mut Pair) -> Result<()> {
+pub(super) fn leave(pair: &mut Pair) -> Result<()> {
     for member in MEMBERS {
         for (key, group) in [(68, "k"), (76, "s")] {
             let fields = json!({ "GroupId": of_round(group), "MemberId": member, "MemberEpoch": -1 });
@@ -161,7 +161,7 @@ pub fn leave(pair: &mut Pair) -> Result<()> {
 
 /// The epochs that Apache Kafka has given the members of a round, by group, member, and whether it is a session epoch.
 #[derive(Default)]
-pub struct Epochs(BTreeMap<(String, String, bool), i64>);
+pub(super) struct Epochs(BTreeMap<(String, String, bool), i64>);
 
 impl Epochs {
     fn key(api: &Api, request: &Request) -> (String, String, bool) {
@@ -170,7 +170,7 @@ impl Epochs {
     }
 
     /// Returns `request` with real epochs in place of [`CURRENT_EPOCH`] and its neighbours.
-    pub fn resolve(&self, api: &Api, request: &Request) -> Request {
+    pub(super) fn resolve(&self, api: &Api, request: &Request) -> Request {
         let current = self.0.get(&Self::key(api, request)).copied().unwrap_or(1);
         let mut request = request.clone();
         if let Value::Struct(values) = &mut request.body {
@@ -187,7 +187,7 @@ impl Epochs {
     }
 
     /// Records the epoch that follows from a resolved `request` and its `response`.
-    pub fn observe(&mut self, api: &Api, request: &Request, response: &Value) {
+    pub(super) fn observe(&mut self, api: &Api, request: &Request, response: &Value) {
         let epoch = match api.key {
             68 | 76 | 88 => response.get(&api.response.fields, "MemberEpoch").int(),
             78 | 79 => request.body.get(&api.request.fields, "ShareSessionEpoch").int() + 1,
@@ -202,7 +202,7 @@ impl Epochs {
 /// Rejects the requests after which the two clusters may rightly hold different state. `known_differences.txt` lists
 /// the reasons.
 #[derive(Default)]
-pub struct Comparable {
+pub(super) struct Comparable {
     has_share_member_left: bool,
     /// Whether the state of a share group or its topic may have been replaced or deleted under its share sessions.
     is_share_state_reset: bool,
@@ -212,7 +212,7 @@ pub struct Comparable {
 }
 
 impl Comparable {
-    pub fn admits(&mut self, api: &Api, request: &Request) -> bool {
+    pub(super) fn admits(&mut self, api: &Api, request: &Request) -> bool {
         let field = |name| request.body.get(&api.request.fields, name);
         let partitions = || field("Topics").items().iter().flat_map(|topic| member(topic, 1).items());
         self.has_share_member_left |= api.key == 76 && field("MemberEpoch").int() == -1;
@@ -275,6 +275,6 @@ fn name_first_partitions(topics: &Value) -> bool {
 }
 
 /// Returns the field of a struct at this position.
-pub fn member(value: &Value, position: usize) -> &Value {
+pub(super) fn member(value: &Value, position: usize) -> &Value {
     if let Value::Struct(values) = value { &values[position] } else { &Value::Null }
 }

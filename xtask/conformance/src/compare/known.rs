@@ -14,7 +14,7 @@ const ROWS: &str = include_str!("../../../../core/sim/src/known_differences.txt"
 
 const UNKNOWN_SERVER_ERROR: i64 = -1;
 
-pub struct Row {
+pub(super) struct Row {
     /// The APIs that this known difference applies to, separated by spaces. A suffix restricts it to certain requests:
     /// `Produce:null-records` means Produce requests whose records are null.
     apis: &'static str,
@@ -25,7 +25,7 @@ pub struct Row {
 }
 
 /// Returns the rows that describe responses. A row of three columns is only documentation, and excuses nothing.
-pub fn rows() -> Vec<Row> {
+pub(super) fn rows() -> Vec<Row> {
     let lines = ROWS.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let row = |line: &'static str| match line.split('|').map(str::trim).collect::<Vec<_>>()[..] {
         [apis, path, kafka, lab, _cause, reason] => Some(Row { apis, path, kafka, lab, reason }),
@@ -36,7 +36,7 @@ pub fn rows() -> Vec<Row> {
 }
 
 impl Row {
-    pub fn covers(&self, api: &Api, request: &Request, outcome: &Outcome, difference: &Difference) -> bool {
+    pub(super) fn covers(&self, api: &Api, request: &Request, outcome: &Outcome, difference: &Difference) -> bool {
         let mut paths = self.path.split_whitespace();
         self.apis.split_whitespace().any(|pattern| {
             let (name, condition) = pattern.split_once(':').unwrap_or((pattern, ""));
@@ -62,7 +62,7 @@ impl Row {
 /// that is named twice. Once it has stored a state batch that ends at the largest offset, later writes fail. It
 /// locks the transaction markers that it delivers to a share consumer, and takes the target of a static member of a
 /// streams group away when it rejects a rival.
-pub fn causes_divergence(api: &Api, request: &Request, outcome: &Outcome) -> bool {
+pub(super) fn causes_divergence(api: &Api, request: &Request, outcome: &Outcome) -> bool {
     let meets = |condition| meets_condition(condition, api, request, outcome, "");
     match api.name() {
         "JoinGroup" => meets("nothing-once"),
@@ -169,7 +169,7 @@ fn any_of_kind(kind: &Kind, value: &Value, is: &dyn Fn(&Kind, &Value) -> bool) -
 }
 
 /// Whether the whole of `text` matches `pattern`, in which `*` stands for any substring.
-pub fn matches(pattern: &str, text: &str) -> bool {
+pub(super) fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,
         Some((before, after)) => text.strip_prefix(before).is_some_and(|rest| {

@@ -13,7 +13,7 @@ use super::{
 
 /// Applies one random mutation to `request`. It usually changes one field's value. Otherwise it changes the client id,
 /// adds an unknown tagged field, or truncates or pads the encoded request.
-pub fn mutate(rng: &mut Rng, api: &Api, request: &mut Request) {
+pub(super) fn mutate(rng: &mut Rng, api: &Api, request: &mut Request) {
     match rng.u8(..40) {
         0 => request.unknown_tag = true,
         1 => request.cut = rng.usize(1..12),

@@ -7,26 +7,26 @@
 
 /// A placeholder for the prefix that makes each test run's topic names, group ids and transactional ids unique. It is
 /// as long as a real [`prefix`], so it can be overwritten inside an encoded request.
-pub const PREFIX: &str = "cmp-000000-";
+pub(super) const PREFIX: &str = "cmp-000000-";
 
 /// The placeholder for the first producer id assigned in a test round. Later ids count up from it.
 ///
 /// The comparison needs placeholders because Apache Kafka and Kafka Lab assign different ids.
-pub const PRODUCER: i64 = 7_000_000;
+pub(super) const PRODUCER: i64 = 7_000_000;
 /// The placeholder for the first fetch session id in a test; later sessions count up from it. The real ids cannot be
 /// compared, because Apache Kafka and Kafka Lab assign different ones.
-pub const SESSION: i64 = 7_700_000;
+pub(super) const SESSION: i64 = 7_700_000;
 
 /// The placeholder for the broker's epoch.
-pub const BROKER_EPOCH: i64 = 7_900_000;
+pub(super) const BROKER_EPOCH: i64 = 7_900_000;
 /// The placeholder for the cluster's id.
-pub const CLUSTER_ID: &str = "own-cluster-id";
+pub(super) const CLUSTER_ID: &str = "own-cluster-id";
 /// The placeholder for the parent of the node's log directories.
-pub const LOG_ROOT: &str = "/log-root";
+pub(super) const LOG_ROOT: &str = "/log-root";
 
 /// Returns the prefix, such as `cmp-aaaaab-`, that makes topic names, group ids and transactional ids unique to the
 /// test round with this number.
-pub fn prefix(round: u64) -> String {
+pub(super) fn prefix(round: u64) -> String {
     const DIGITS: &[u8] = b"abcdefghijklmnopqrstuvwxyz123456";
     let digits: String = (0..6).rev().map(|i| DIGITS[(round >> (5 * i)) as usize % 32] as char).collect();
     format!("cmp-{digits}-")
@@ -34,24 +34,24 @@ pub fn prefix(round: u64) -> String {
 
 /// Returns the placeholder UUID for the `n`th group member of a test round. It replaces the random part of a real
 /// member id, so that Apache Kafka's and Kafka Lab's responses can be compared.
-pub fn member(n: usize) -> String {
+pub(super) fn member(n: usize) -> String {
     format!("00000000-0000-0000-0000-{n:012}")
 }
 
 /// Returns the placeholder for the `n`th topic id of a test round. It replaces the random real id, so that Apache
 /// Kafka's and Kafka Lab's responses can be compared.
-pub fn topic_id(n: usize) -> [u8; 16] {
+pub(super) fn topic_id(n: usize) -> [u8; 16] {
     format!("topic-id-{n:07}").into_bytes().try_into().expect("16 bytes")
 }
 
 /// Returns the placeholder for the id of the node's `n`th log directory.
-pub fn directory_id(n: usize) -> [u8; 16] {
+pub(super) fn directory_id(n: usize) -> [u8; 16] {
     format!("log-dir-id-{n:05}").into_bytes().try_into().expect("16 bytes")
 }
 
 /// The real values of the placeholders that outlast a round. Only `--storage` learns all of them.
 #[derive(Clone, Debug, Default)]
-pub struct NodeNames {
+pub(super) struct NodeNames {
     pub cluster_id: Vec<u8>,
     pub broker_epoch: i64,
     pub log_root: String,
@@ -61,7 +61,7 @@ pub struct NodeNames {
 /// The mapping between cluster-independent placeholders and one cluster's real name prefix, topic ids, member ids,
 /// producer ids and fetch session ids.
 #[derive(Clone, Debug, Default)]
-pub struct Names {
+pub(super) struct Names {
     prefix: String,
     uuids: Vec<[u8; 16]>,
     members: Vec<Vec<u8>>,
@@ -72,17 +72,17 @@ pub struct Names {
 
 impl Names {
     /// Starts the round with this number, and discards the ids of the previous one.
-    pub fn begin(&mut self, round: u64) {
+    pub(super) fn begin(&mut self, round: u64) {
         *self = Self { prefix: prefix(round), node: std::mem::take(&mut self.node), ..Self::default() };
     }
 
-    pub fn prefix(&self) -> &str {
+    pub(super) fn prefix(&self) -> &str {
         &self.prefix
     }
 
     /// Returns how many topic ids, member ids, producer ids and fetch session ids have been seen so far. Pass the
     /// counts to [`Self::forget`] to discard the ids seen after this call.
-    pub fn known(&self) -> [usize; 4] {
+    pub(super) fn known(&self) -> [usize; 4] {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
@@ -90,25 +90,25 @@ impl Names {
     ///
     /// For comparison, each cluster's ids are numbered in order of first appearance. Forgetting keeps Apache Kafka's
     /// and Kafka Lab's numbers aligned after one of them returned more new ids than the other.
-    pub fn forget(&mut self, known: [usize; 4]) {
+    pub(super) fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
         self.producers.truncate(known[2]);
         self.sessions.truncate(known[3]);
     }
 
-    pub fn rename_prefix(&self, frame: &mut [u8]) {
+    pub(super) fn rename_prefix(&self, frame: &mut [u8]) {
         replace(frame, PREFIX.as_bytes(), self.prefix.as_bytes());
     }
 
-    pub fn real_uuid(&self, id: [u8; 16]) -> [u8; 16] {
+    pub(super) fn real_uuid(&self, id: [u8; 16]) -> [u8; 16] {
         let real = |known: &[[u8; 16]], symbol: fn(usize) -> [u8; 16]| {
             (0..known.len()).find(|&n| symbol(n) == id).map(|n| known[n])
         };
         real(&self.uuids, topic_id).or_else(|| real(&self.node.directories, directory_id)).unwrap_or(id)
     }
 
-    pub fn real_text(&self, text: &[u8]) -> Vec<u8> {
+    pub(super) fn real_text(&self, text: &[u8]) -> Vec<u8> {
         if text == CLUSTER_ID.as_bytes() {
             return self.node.cluster_id.clone();
         }
@@ -124,19 +124,19 @@ impl Names {
         text
     }
 
-    pub fn real_producer(&self, symbol: i64) -> i64 {
+    pub(super) fn real_producer(&self, symbol: i64) -> i64 {
         real(&self.producers, PRODUCER, symbol)
     }
 
-    pub fn real_broker_epoch(&self, symbol: i64) -> i64 {
+    pub(super) fn real_broker_epoch(&self, symbol: i64) -> i64 {
         if symbol.abs_diff(BROKER_EPOCH) < 10 { symbol - BROKER_EPOCH + self.node.broker_epoch } else { symbol }
     }
 
-    pub fn real_session(&self, symbol: i64) -> i64 {
+    pub(super) fn real_session(&self, symbol: i64) -> i64 {
         real(&self.sessions, SESSION, symbol)
     }
 
-    pub fn symbol_uuid(&mut self, id: [u8; 16]) -> [u8; 16] {
+    pub(super) fn symbol_uuid(&mut self, id: [u8; 16]) -> [u8; 16] {
         if is_reserved(id) {
             return id;
         }
@@ -146,7 +146,7 @@ impl Names {
 
     /// Returns `text` with placeholders for the test round's name prefix and for the UUID in a member id. These parts
     /// differ between the two compared clusters. Each new UUID gets the next placeholder and keeps it.
-    pub fn symbol_text(&mut self, text: &[u8]) -> Vec<u8> {
+    pub(super) fn symbol_text(&mut self, text: &[u8]) -> Vec<u8> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
         if let Some(at) = uuid_in(&text) {
@@ -159,7 +159,7 @@ impl Names {
     /// Replaces the run-specific parts of `text` with placeholders that are the same for Apache Kafka and Kafka Lab.
     /// Those parts are the unique prefix that the test puts on names, and the UUID in a member id. Returns `None` if
     /// `text` contains a member id that has not been seen before.
-    pub fn known_text(&self, text: &[u8]) -> Option<Vec<u8>> {
+    pub(super) fn known_text(&self, text: &[u8]) -> Option<Vec<u8>> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
         if let Some(at) = uuid_in(&text) {
@@ -171,23 +171,23 @@ impl Names {
 
     /// Returns the cluster-independent placeholder for a real topic id, or `None` if the id has not been seen before.
     /// Kafka's reserved ids are returned unchanged.
-    pub fn known_uuid(&self, id: [u8; 16]) -> Option<[u8; 16]> {
+    pub(super) fn known_uuid(&self, id: [u8; 16]) -> Option<[u8; 16]> {
         let known = self.uuids.iter().position(|known| *known == id);
         if is_reserved(id) { Some(id) } else { known.map(topic_id) }
     }
 
     /// Returns `bytes` with the test round's unique name prefix replaced by the fixed placeholder `PREFIX`.
-    pub fn symbol_prefix(&self, bytes: &[u8]) -> Vec<u8> {
+    pub(super) fn symbol_prefix(&self, bytes: &[u8]) -> Vec<u8> {
         let mut bytes = bytes.to_vec();
         replace(&mut bytes, self.prefix.as_bytes(), PREFIX.as_bytes());
         bytes
     }
 
-    pub fn symbol_producer(&mut self, id: i64) -> i64 {
+    pub(super) fn symbol_producer(&mut self, id: i64) -> i64 {
         if id < 0 { id } else { PRODUCER + position(&mut self.producers, id) as i64 }
     }
 
-    pub fn symbol_session(&mut self, id: i64) -> i64 {
+    pub(super) fn symbol_session(&mut self, id: i64) -> i64 {
         if id == 0 { id } else { SESSION + position(&mut self.sessions, id) as i64 }
     }
 }

@@ -14,10 +14,10 @@ use xtask::{
 
 use super::{CONFIG, side::Addresses};
 
-pub type Properties = Vec<(&'static str, String)>;
+pub(super) type Properties = Vec<(&'static str, String)>;
 
 /// One node of Apache Kafka and one of Kafka Lab. Both are killed on drop.
-pub struct Nodes {
+pub(super) struct Nodes {
     pub kafka: Addresses,
     pub lab: Addresses,
     _node: LabNode,
@@ -35,7 +35,11 @@ impl Drop for LabNode {
 
 impl Nodes {
     /// Starts both nodes. `properties` returns a node's own settings, given its addresses and whether it is Kafka.
-    pub fn start(libs: &Path, binary: &Path, properties: &dyn Fn(&Addresses, bool) -> Properties) -> Result<Self> {
+    pub(super) fn start(
+        libs: &Path,
+        binary: &Path,
+        properties: &dyn Fn(&Addresses, bool) -> Properties,
+    ) -> Result<Self> {
         let (kafka, lab) = (free_addresses()?, free_addresses()?);
         let theirs = [common(&kafka), properties(&kafka, true)].concat();
         let peer = Peer::up_with(libs, 1, &theirs.iter().map(|(key, value)| (*key, &**value)).collect::<Vec<_>>())?;

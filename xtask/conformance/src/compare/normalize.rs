@@ -34,7 +34,7 @@ const NODE_SPECIFIC_KEYS: [&[u8]; 4] =
 /// Returns a copy of `response` that can be compared between Apache Kafka and Kafka Lab. Arrays are sorted,
 /// and generated ids, times and error messages are replaced with placeholders. Ids seen for the first time are recorded
 /// in `names`.
-pub fn normalize(api: &Api, response: &Value, names: &mut Names) -> Value {
+pub(super) fn normalize(api: &Api, response: &Value, names: &mut Names) -> Value {
     let fields = &api.response.fields;
     let sorted = Normalizer { key: api.key, names }.sorted_struct(fields, response);
     Normalizer { key: api.key, names }.normalize_struct(fields, &sorted)
@@ -42,7 +42,7 @@ pub fn normalize(api: &Api, response: &Value, names: &mut Names) -> Value {
 
 /// Formats a timestamp as milliseconds, or as `now` if it is within a day of the current time. This makes timestamps
 /// that the two clusters took from their own clocks compare equal.
-pub fn time(ms: i64) -> String {
+pub(super) fn time(ms: i64) -> String {
     if is_now(ms) { "now".into() } else { ms.to_string() }
 }
 
@@ -204,7 +204,7 @@ impl Normalizer<'_> {
 }
 
 /// Whether the response contains an error code other than `NONE` at any depth.
-pub fn has_error(fields: &[Field], value: &Value) -> bool {
+pub(super) fn has_error(fields: &[Field], value: &Value) -> bool {
     let Value::Struct(values) = value else { return false };
     fields.iter().zip(values).any(|(field, value)| match (&field.kind, value) {
         (_, Value::Int(code)) => field.name == "ErrorCode" && *code != 0,

@@ -20,9 +20,9 @@ use super::{
     value::Value,
 };
 
-pub type Apis = BTreeMap<i16, Api>;
+pub(super) type Apis = BTreeMap<i16, Api>;
 
-pub struct Pair<'a> {
+pub(super) struct Pair<'a> {
     pub apis: &'a Apis,
     pub kafka: Side,
     pub lab: Side,
@@ -33,7 +33,7 @@ pub struct Pair<'a> {
 }
 
 /// The responses of Apache Kafka and Kafka Lab to one request, and the differences between them.
-pub struct Outcome {
+pub(super) struct Outcome {
     pub kafka: Received,
     pub lab: Received,
     pub differences: Vec<Difference>,
@@ -42,7 +42,7 @@ pub struct Outcome {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Received {
+pub(super) enum Received {
     Response(Value),
     /// The broker sent no response, which is correct for a Produce request with `acks=0`.
     Nothing,
@@ -52,7 +52,7 @@ pub enum Received {
 }
 
 impl Received {
-    pub fn text(&self, api: &Api, version: i16) -> String {
+    pub(super) fn text(&self, api: &Api, version: i16) -> String {
         match self {
             Self::Response(value) => show(&api.response.fields, value, version),
             Self::Nothing => "no answer, as asked".into(),
@@ -63,11 +63,11 @@ impl Received {
     }
 
     /// Returns the number of authorization errors in the response.
-    pub fn denials(&self, api: &Api, version: i16) -> usize {
+    pub(super) fn denials(&self, api: &Api, version: i16) -> usize {
         self.text(api, version).matches("_AUTHORIZATION_FAILED").count()
     }
 
-    pub fn body(&self) -> &Value {
+    pub(super) fn body(&self) -> &Value {
         if let Self::Response(value) = self { value } else { &Value::Null }
     }
 }
@@ -79,7 +79,7 @@ const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
 const API_VERSIONS: i16 = 18;
 
 impl<'a> Pair<'a> {
-    pub fn new(apis: &'a Apis, kafka: &str, lab: &str) -> Self {
+    pub(super) fn new(apis: &'a Apis, kafka: &str, lab: &str) -> Self {
         Self {
             apis,
             kafka: Side::new(kafka),
@@ -92,7 +92,7 @@ impl<'a> Pair<'a> {
 
     /// Starts the test round with the number `round`. Requests to Apache Kafka and Kafka Lab then use that round's
     /// prefix in topic and group names, and the ids seen in earlier rounds are discarded.
-    pub fn begin(&mut self, round: u64) {
+    pub(super) fn begin(&mut self, round: u64) {
         self.kafka.names.begin(round);
         self.lab.names.begin(round);
         self.epochs = Epochs::default();
@@ -103,11 +103,11 @@ impl<'a> Pair<'a> {
 
     /// Builds a request for the API with this `key` and `version`. `fields` is a JSON object that uses Kafka's field
     /// names; omitted fields keep their defaults.
-    pub fn request(&self, key: i16, version: i16, fields: &Json) -> Request {
+    pub(super) fn request(&self, key: i16, version: i16, fields: &Json) -> Request {
         Request::new(key, version, Value::from_json(&self.apis[&key].request.fields, fields))
     }
 
-    pub fn exchange(&mut self, request: &Request) -> Result<Outcome> {
+    pub(super) fn exchange(&mut self, request: &Request) -> Result<Outcome> {
         let api = &self.apis[&request.key];
         let request = &self.epochs.resolve(api, request);
         self.correlation_id = self.correlation_id.wrapping_add(2);
@@ -156,7 +156,7 @@ impl<'a> Pair<'a> {
 
     /// Sends a setup request to both Apache Kafka and Kafka Lab, retrying until neither response has an error code.
     /// Fails after 100 attempts.
-    pub fn retry_until_ok(&mut self, request: &Request) -> Result<Outcome> {
+    pub(super) fn retry_until_ok(&mut self, request: &Request) -> Result<Outcome> {
         let api = &self.apis[&request.key];
         let mut last = String::new();
         for _ in 0..100 {
@@ -215,7 +215,7 @@ fn read(api: &Api, version: i16, id: i32, frame: &[u8]) -> Result<Value> {
 
 /// Sends ApiVersions to the broker at `address`, and returns the (minimum, maximum) version that it supports for each
 /// API key.
-pub fn served(apis: &Apis, address: &str) -> Result<BTreeMap<i16, (i16, i16)>> {
+pub(super) fn served(apis: &Apis, address: &str) -> Result<BTreeMap<i16, (i16, i16)>> {
     let mut side = Side::new(address);
     let api = &apis[&API_VERSIONS];
     let request = Request::new(API_VERSIONS, 0, Value::defaults(&api.request.fields));

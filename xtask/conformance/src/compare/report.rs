@@ -18,7 +18,7 @@ use super::{
 
 /// A difference between Apache Kafka's and Kafka Lab's responses that is not listed as known, with the requests that
 /// reproduce it.
-pub struct Finding {
+pub(super) struct Finding {
     pub seed: u64,
     pub api: String,
     /// The text of the requests that must precede `request` to reproduce the difference between Apache Kafka and Kafka
@@ -33,7 +33,7 @@ pub struct Finding {
     pub differences: Vec<Difference>,
 }
 
-pub struct Report {
+pub(super) struct Report {
     rows: Vec<Row>,
     counts: Mutex<Counts>,
     verbose: bool,
@@ -62,7 +62,7 @@ struct Counts {
 }
 
 impl Report {
-    pub fn new(verbose: bool) -> Self {
+    pub(super) fn new(verbose: bool) -> Self {
         Self { rows: known::rows(), counts: Mutex::default(), verbose }
     }
 
@@ -70,11 +70,11 @@ impl Report {
         self.counts.lock().expect("no worker panics")
     }
 
-    pub fn record_verdict(&self, api: &str, is_denied: bool) {
+    pub(super) fn record_verdict(&self, api: &str, is_denied: bool) {
         self.counts().verdicts.entry(api.to_owned()).or_default()[usize::from(is_denied)] += 1;
     }
 
-    pub fn record_request(&self, api: &str, batches: usize) {
+    pub(super) fn record_request(&self, api: &str, batches: usize) {
         let mut counts = self.counts();
         counts.requests += 1;
         counts.batches += batches as u64;
@@ -83,7 +83,7 @@ impl Report {
 
     /// Adds one run of duration `took` to the activity named `on`, such as calling one API. The verbose report prints
     /// each activity's count and total time.
-    pub fn spent(&self, on: &str, took: Duration) {
+    pub(super) fn spent(&self, on: &str, took: Duration) {
         let mut counts = self.counts();
         let (times, whole) = counts.spent.entry(on.to_owned()).or_default();
         (*times, *whole) = (*times + 1, *whole + took);
@@ -91,7 +91,7 @@ impl Report {
 
     /// Whether all the differences between the responses to `request` are listed in `known_differences.txt`. If so,
     /// also counts them for the final report.
-    pub fn explained(&self, api: &Api, request: &Request, outcome: &Outcome) -> bool {
+    pub(super) fn explained(&self, api: &Api, request: &Request, outcome: &Outcome) -> bool {
         let row =
             |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, outcome, difference));
         let rows: Option<Vec<usize>> = self.causes(api, request, outcome).iter().map(row).collect();
@@ -101,7 +101,7 @@ impl Report {
     }
 
     /// Returns the differences between the responses to `request` that are not listed in `known_differences.txt`.
-    pub fn unknown(&self, api: &Api, request: &Request, outcome: &Outcome) -> Vec<Difference> {
+    pub(super) fn unknown(&self, api: &Api, request: &Request, outcome: &Outcome) -> Vec<Difference> {
         let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, outcome, one));
         self.causes(api, request, outcome).iter().filter(|one| !is_known(one)).cloned().collect()
     }
@@ -115,18 +115,18 @@ impl Report {
 
     /// Counts a difference between Apache Kafka's and Kafka Lab's responses, and returns whether it is the first of its
     /// `kind`. A `kind` consists of the API, the field and the two values.
-    pub fn is_new(&self, kind: &str, seed: u64) -> bool {
+    pub(super) fn is_new(&self, kind: &str, seed: u64) -> bool {
         let mut counts = self.counts();
         let seen = counts.kinds.entry(kind.to_owned()).or_default();
         seen.push(seed);
         seen.len() == 1
     }
 
-    pub fn unrepeated(&self, what: String) {
+    pub(super) fn unrepeated(&self, what: String) {
         self.counts().unrepeated.insert(what);
     }
 
-    pub fn found(&self, finding: &Finding) {
+    pub(super) fn found(&self, finding: &Finding) {
         let mut counts = self.counts();
         counts.unexplained += 1;
         println!("\n## seed {}: {}", finding.seed, finding.api);
@@ -138,12 +138,12 @@ impl Report {
         }
     }
 
-    pub fn unexplained(&self) -> u64 {
+    pub(super) fn unexplained(&self) -> u64 {
         self.counts().unexplained
     }
 
     /// Returns the totals as a Markdown table.
-    pub fn totals(&self) -> String {
+    pub(super) fn totals(&self) -> String {
         let counts = self.counts();
         let mut rows = vec![
             ("Requests", counts.requests),
@@ -165,7 +165,7 @@ impl Report {
         )
     }
 
-    pub fn print(&self, took: Duration, as_json: bool) {
+    pub(super) fn print(&self, took: Duration, as_json: bool) {
         let counts = self.counts();
         if self.verbose {
             let by_api: Vec<String> = counts.by_api.iter().map(|(api, count)| format!("{api} {count}")).collect();

@@ -13,7 +13,7 @@ use super::{
 };
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Request {
+pub(super) struct Request {
     pub key: i16,
     pub version: i16,
     pub client_id: Option<Vec<u8>>,
@@ -28,7 +28,7 @@ pub struct Request {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Sender {
+pub(super) struct Sender {
     pub user: &'static str,
     pub to_controller: bool,
     /// Whether only the authorization errors of the responses are compared.
@@ -37,22 +37,22 @@ pub struct Sender {
 
 impl Sender {
     /// The user of a connection without a login.
-    pub const ANONYMOUS: &str = "ANONYMOUS";
+    pub(super) const ANONYMOUS: &str = "ANONYMOUS";
 
-    pub const fn anonymous(to_controller: bool) -> Self {
+    pub(super) const fn anonymous(to_controller: bool) -> Self {
         Self { user: Self::ANONYMOUS, to_controller, is_probe: false }
     }
 }
 
-pub const CLIENT_ID: &str = "compare";
+pub(super) const CLIENT_ID: &str = "compare";
 
 impl Request {
-    pub fn new(key: i16, version: i16, body: Value) -> Self {
+    pub(super) fn new(key: i16, version: i16, body: Value) -> Self {
         let client_id = Some(CLIENT_ID.into());
         Self { key, version, client_id, body, unknown_tag: false, cut: 0, trailing: 0, sender: None }
     }
 
-    pub fn text(&self, api: &Api) -> String {
+    pub(super) fn text(&self, api: &Api) -> String {
         let mut text = format!("{} v{} ", api.name(), self.version);
         text += &show(&api.request.fields, &self.body, self.version);
         if self.client_id.as_deref() != Some(CLIENT_ID.as_bytes()) {
@@ -78,7 +78,7 @@ impl Request {
 impl Request {
     /// Formats the request in the syntax of the regression tests in `core/testdata/answers`. Returns `None` if that
     /// syntax cannot express it.
-    pub fn as_test(&self, api: &Api) -> Option<String> {
+    pub(super) fn as_test(&self, api: &Api) -> Option<String> {
         let plain = Self::new(self.key, self.version, self.body.clone());
         let fields = json(&api.request.fields, &self.body, self.version).filter(|_| *self == plain)?;
         Some(format!("ask {} v{} {fields}", api.name(), self.version))
@@ -117,7 +117,7 @@ fn json_of(kind: &Kind, value: &Value, version: i16) -> Option<Json> {
 
 /// Formats the struct `value`, whose schema is `fields`, for a report. Shows only the fields that exist in this API
 /// `version` and differ from their defaults.
-pub fn show(fields: &[Field], value: &Value, version: i16) -> String {
+pub(super) fn show(fields: &[Field], value: &Value, version: i16) -> String {
     let Value::Struct(values) = value else { return plain(value) };
     let mut parts = Vec::new();
     for (field, value) in fields.iter().zip(values) {
@@ -147,7 +147,7 @@ fn show_kind(kind: &Kind, value: &Value, version: i16) -> String {
 }
 
 /// Formats a request or response `value` for a report when its schema is not at hand, so without field names.
-pub fn plain(value: &Value) -> String {
+pub(super) fn plain(value: &Value) -> String {
     match value {
         Value::Null => "null".into(),
         Value::Bool(value) => value.to_string(),

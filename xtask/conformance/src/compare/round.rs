@@ -17,7 +17,7 @@ use super::{
 
 /// Returns the topic or group `name` with the placeholder `PREFIX` in front. Encoding a request replaces it with a
 /// prefix unique to the current test round.
-pub fn of_round(name: &str) -> String {
+pub(super) fn of_round(name: &str) -> String {
     format!("{PREFIX}{name}")
 }
 
@@ -26,7 +26,7 @@ pub fn of_round(name: &str) -> String {
 /// Topic `a` has two partitions and some records, and `b` has had its first records deleted. Topic `c` is compacted,
 /// `t` uses `LogAppendTime`, and `x` and `y` exist to be deleted. Two producer ids are allocated. Group `g` has one
 /// member, and group `e` has only committed offsets. [`groups`] describes the other groups.
-pub fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
+pub(super) fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
     let topic = |name: &str| {
         let configs = match name {
             "c" => json!([{ "Name": "cleanup.policy", "Value": "compact" }]),
@@ -56,7 +56,7 @@ pub fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
     groups::prepare(pair)
 }
 
-pub fn produce(pair: &mut Pair, topic: &str, batches: Vec<Batch>) -> Result<()> {
+pub(super) fn produce(pair: &mut Pair, topic: &str, batches: Vec<Batch>) -> Result<()> {
     let mut request = pair.request(
         0,
         9,
@@ -105,19 +105,19 @@ fn classic_groups(pair: &mut Pair) -> Result<()> {
 
 /// Whether `request` can change the cluster metadata. A broker may apply the change only after responding, so the test
 /// must wait before its next request.
-pub fn propagates_asynchronously(request: &Request) -> bool {
+pub(super) fn propagates_asynchronously(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51 | 88)
 }
 
 /// Waits until both the Apache Kafka broker and the Kafka Lab broker have applied all earlier metadata changes. To do
 /// so, it changes a config of a topic reserved for this purpose, and polls until both brokers report the new value.
-pub struct Barrier {
+pub(super) struct Barrier {
     topic: String,
     count: i64,
 }
 
 impl Barrier {
-    pub fn new(pair: &mut Pair, worker: usize) -> Result<Self> {
+    pub(super) fn new(pair: &mut Pair, worker: usize) -> Result<Self> {
         let topic = format!("barrier-{worker}");
         let topics = json!([{ "Name": topic, "NumPartitions": 1, "ReplicationFactor": 1 }]);
         pair.retry_until_ok(&pair.request(19, 7, &json!({ "Topics": topics, "timeoutMs": 10_000 })))?;
@@ -129,7 +129,7 @@ impl Barrier {
     /// Waits until the Apache Kafka and Kafka Lab brokers have both applied all earlier metadata changes. To detect
     /// that, it changes a config of a topic reserved for this purpose, and polls until both brokers report the new
     /// value.
-    pub fn pass(&mut self, pair: &mut Pair) -> Result<()> {
+    pub(super) fn pass(&mut self, pair: &mut Pair) -> Result<()> {
         self.count += 1;
         let value = self.count.to_string();
         let configs = json!([{ "Name": "retention.bytes", "ConfigOperation": 0, "Value": value }]);
@@ -158,7 +158,7 @@ fn value_of(barrier: &Barrier) -> String {
 
 /// Returns the requests that end a test round by reading back its records, offsets, groups and topic metadata, so that
 /// Apache Kafka's and Kafka Lab's final states can be compared.
-pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
+pub(super) fn final_state_requests(pair: &Pair) -> Vec<Request> {
     let mut all = Vec::new();
     for name in ["a", "b", "c", "t"] {
         let partitions: Vec<_> = (0..2)
@@ -187,7 +187,7 @@ pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
 
 /// Deletes the topics and consumer groups of the current test round from the Apache Kafka and Kafka Lab clusters,
 /// whatever state they are in.
-pub fn clean_up(pair: &mut Pair) -> Result<()> {
+pub(super) fn clean_up(pair: &mut Pair) -> Result<()> {
     let listed = pair.exchange(&pair.request(3, 12, &json!({ "Topics": null, "AllowAutoTopicCreation": false })))?;
     let mut names = Vec::new();
     for body in [listed.kafka.body(), listed.lab.body()] {

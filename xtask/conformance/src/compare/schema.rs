@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 /// The schema of a Kafka request or response message.
 #[derive(Debug)]
-pub struct Message {
+pub(super) struct Message {
     /// The API's name, such as `Fetch`: the message's name without its `Request` or `Response` suffix.
     pub name: String,
     pub flexible: Versions,
@@ -16,7 +16,7 @@ pub struct Message {
 }
 
 #[derive(Debug)]
-pub struct Field {
+pub(super) struct Field {
     pub name: String,
     pub kind: Kind,
     pub versions: Versions,
@@ -33,7 +33,7 @@ pub struct Field {
 }
 
 #[derive(Clone, Debug)]
-pub enum Kind {
+pub(super) enum Kind {
     Bool,
     /// A signed integer of this many bytes.
     Int(usize),
@@ -50,15 +50,15 @@ pub enum Kind {
 
 /// A version range: `3+`, `0-4`, `7`, or `none` for the empty range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Versions {
+pub(super) struct Versions {
     pub from: i16,
     pub to: i16,
 }
 
 impl Versions {
-    pub const NONE: Self = Self { from: 1, to: 0 };
+    pub(super) const NONE: Self = Self { from: 1, to: 0 };
 
-    pub fn contains(self, version: i16) -> bool {
+    pub(super) fn contains(self, version: i16) -> bool {
         (self.from..=self.to).contains(&version)
     }
 
@@ -75,21 +75,21 @@ impl Versions {
 
 /// The request and response schemas of one API.
 #[derive(Debug)]
-pub struct Api {
+pub(super) struct Api {
     pub key: i16,
     pub request: Message,
     pub response: Message,
 }
 
 impl Api {
-    pub fn name(&self) -> &str {
+    pub(super) fn name(&self) -> &str {
         &self.request.name
     }
 }
 
 /// Pairs each request schema with its response schema, and returns the APIs by API key. `schemas` maps message names to
 /// the JSON schemas read from Kafka's jars.
-pub fn apis(schemas: &BTreeMap<String, Json>) -> Result<BTreeMap<i16, Api>> {
+pub(super) fn apis(schemas: &BTreeMap<String, Json>) -> Result<BTreeMap<i16, Api>> {
     let mut apis = BTreeMap::new();
     for (name, schema) in schemas {
         let (Some(key), Some(bare)) = (schema["apiKey"].as_i64(), name.strip_suffix("Request")) else { continue };

@@ -16,7 +16,7 @@ use super::{
     value::Value,
 };
 
-pub type Served = BTreeMap<i16, (i16, i16)>;
+pub(super) type Served = BTreeMap<i16, (i16, i16)>;
 
 /// The number of random requests in one test round. With fewer, setting up the round would dominate the run time. With
 /// more, the requests would destroy most of the prepared topics and groups.
@@ -25,7 +25,7 @@ const BATCHES: usize = 200;
 
 /// The kind of requests that one round of differential testing sends. The round's seed determines it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RoundKind {
+pub(super) enum RoundKind {
     /// A random mix of requests for all the APIs that both Apache Kafka and Kafka Lab support.
     Mixed,
     /// Only Produce requests, most of which carry a malformed record batch.
@@ -40,7 +40,7 @@ pub enum RoundKind {
 }
 
 impl RoundKind {
-    pub fn of(seed: u64) -> Self {
+    pub(super) fn of(seed: u64) -> Self {
         match seed % 16 {
             3 | 11 => Self::Batches,
             1 | 5 | 9 => Self::Groups,
@@ -53,7 +53,7 @@ impl RoundKind {
 
 /// Generates the random requests for one round of comparing Kafka Lab with Apache Kafka. A `Batches` round gets Produce
 /// requests, mostly with malformed batches. Other rounds use the APIs and versions in `served`.
-pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
+pub(super) fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == RoundKind::Batches {
         return (0..BATCHES).map(|_| batch(&mut rng, pair)).collect();
@@ -88,7 +88,7 @@ pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec
 
 /// Generates random requests that change the broker or the whole cluster, such as its configs, quotas, features or
 /// quorum voters. They would disturb other test rounds, so send them only to clusters that nothing else uses.
-pub fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
+pub(super) fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
     const KEYS: [i16; 12] = [33, 44, 48, 49, 49, 49, 57, 64, 80, 81, 82, 94];
     let mut rng = Rng::with_seed(seed);
     let keys: Vec<i16> = KEYS.into_iter().filter(|key| served.contains_key(key)).collect();

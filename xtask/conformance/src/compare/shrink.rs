@@ -8,7 +8,7 @@ use super::{
 
 /// Returns copies of `request` that are each simplified in one way, as candidates for minimizing a failing test case.
 /// `lowest` is the oldest API version to try.
-pub fn simpler(api: &Api, request: &Request, lowest: i16) -> Vec<Request> {
+pub(super) fn simpler(api: &Api, request: &Request, lowest: i16) -> Vec<Request> {
     let mut all = Vec::new();
     let mut offer = |change: &dyn Fn(&mut Request)| {
         let mut other = request.clone();

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use super::{names::Names, request::Sender};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ReadResult {
+pub(super) enum ReadResult {
     Frame(Vec<u8>),
     /// The broker closed the connection without responding.
     Closed,
@@ -21,17 +21,17 @@ pub enum ReadResult {
 }
 
 /// How long to wait for a response. It exceeds the longest delay that any generated request can cause.
-pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(6);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// The listeners of a node. Only `--acls` has the one with SASL, and only `nodes` sets the controller's.
 #[derive(Clone, Debug, Default)]
-pub struct Addresses {
+pub(super) struct Addresses {
     pub plaintext: String,
     pub sasl: String,
     pub controller: String,
 }
 
-pub struct Side {
+pub(super) struct Side {
     pub addresses: Addresses,
     /// The sender of the next request.
     pub sender: Option<Sender>,
@@ -43,7 +43,7 @@ pub struct Side {
 }
 
 impl Side {
-    pub fn new(address: &str) -> Self {
+    pub(super) fn new(address: &str) -> Self {
         Self {
             addresses: Addresses { plaintext: address.to_owned(), ..Addresses::default() },
             sender: None,
@@ -54,7 +54,7 @@ impl Side {
     }
 
     /// Ends all share sessions, by closing their connections.
-    pub fn close_share_sessions(&mut self) {
+    pub(super) fn close_share_sessions(&mut self) {
         self.streams.retain(|name, _| name.is_empty());
     }
 
@@ -78,14 +78,14 @@ impl Side {
 
     /// Sends the request `frame` to this cluster's broker with a length prefix, connecting first if necessary. A write
     /// error is ignored, because reading the response detects a broken connection.
-    pub fn send(&mut self, frame: &[u8]) -> Result<()> {
+    pub(super) fn send(&mut self, frame: &[u8]) -> Result<()> {
         let mut bytes = (frame.len() as u32).to_be_bytes().to_vec();
         bytes.extend(frame);
         let _ = self.connected()?.write_all(&bytes);
         Ok(())
     }
 
-    pub fn receive(&mut self, until: Instant) -> Result<ReadResult> {
+    pub(super) fn receive(&mut self, until: Instant) -> Result<ReadResult> {
         let stream = self.connected()?;
         // If the first cluster used up the deadline, still allow a short read from the second.
         let left = until.saturating_duration_since(Instant::now()).max(Duration::from_millis(20));

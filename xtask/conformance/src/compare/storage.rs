@@ -27,9 +27,9 @@ use super::{
     value::Value,
 };
 
-pub const SETTLES_WITHIN: Duration = Duration::from_secs(10);
+pub(super) const SETTLES_WITHIN: Duration = Duration::from_secs(10);
 /// The pause after a request that starts background work: several intervals of the tasks that do it.
-pub const BACKGROUND_WORK: Duration = Duration::from_millis(800);
+pub(super) const BACKGROUND_WORK: Duration = Duration::from_millis(800);
 
 const DIRECTORIES: [&str; 2] = ["one", "two"];
 /// The position of the tiered topic in `TOPICS`.
@@ -48,7 +48,7 @@ const ASSIGN_DIRS: i16 = 73;
 const KEYS: [i16; 20] = [1, 1, 1, 1, 1, 2, 2, 2, 2, 19, 21, 23, 32, 34, 34, 34, 35, 35, 44, 44];
 
 /// Returns the settings of a node whose log directories and remote store are below `root`.
-pub fn properties(root: &Path, addresses: &Addresses, is_kafka: bool) -> Properties {
+pub(super) fn properties(root: &Path, addresses: &Addresses, is_kafka: bool) -> Properties {
     let root = side_root(root, is_kafka);
     let class = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage";
     let fixed = [
@@ -77,7 +77,7 @@ fn side_root(root: &Path, is_kafka: bool) -> String {
 }
 
 /// Gives both sides the real values of the symbols for log directories and for the broker epoch.
-pub fn learn_names(pair: &mut Pair, root: &Path) -> Result<()> {
+pub(super) fn learn_names(pair: &mut Pair, root: &Path) -> Result<()> {
     for (side, is_kafka) in [(&mut pair.kafka, true), (&mut pair.lab, false)] {
         let node = &mut side.names.node;
         node.log_root = side_root(root, is_kafka);
@@ -112,7 +112,7 @@ fn directory(n: usize) -> String {
 }
 
 /// Chooses the directories of the round's partitions before they exist. Kafka would place them in hash order.
-pub fn place_partitions(pair: &mut Pair) -> Result<()> {
+pub(super) fn place_partitions(pair: &mut Pair) -> Result<()> {
     let topic = |name: &str, partition: i32| json!({ "Name": of_round(name), "Partitions": [partition] });
     let dirs = json!([
         { "Path": directory(0), "Topics": TOPICS.map(|name| topic(name, 0)) },
@@ -122,7 +122,7 @@ pub fn place_partitions(pair: &mut Pair) -> Result<()> {
 }
 
 /// Enables tiering for the existing topic, fills it, and waits until only the active segment is local on both sides.
-pub fn prepare(pair: &mut Pair, barrier: &mut round::Barrier) -> Result<()> {
+pub(super) fn prepare(pair: &mut Pair, barrier: &mut round::Barrier) -> Result<()> {
     let (topic, name) = (TOPICS[TIERED], of_round(TOPICS[TIERED]));
     let settings = [("remote.storage.enable", "true"), ("local.retention.bytes", "1"), ("segment.ms", "1000")];
     pair.retry_until_ok(&groups::configure(pair, groups::TOPIC, &name, &settings))?;
@@ -156,18 +156,18 @@ fn list_offsets(topic: &str, timestamp: i64) -> Json {
 }
 
 /// Whether `request` changes nothing, so that it can be repeated.
-pub fn only_reads(request: &Request) -> bool {
+pub(super) fn only_reads(request: &Request) -> bool {
     matches!(request.key, FETCH | LIST_OFFSETS | 3 | 23 | 32 | DESCRIBE_DIRS)
 }
 
 /// Whether `request` can start a move, an upload or a deletion.
-pub fn starts_background_work(pair: &Pair, request: &Request) -> bool {
+pub(super) fn starts_background_work(pair: &Pair, request: &Request) -> bool {
     let validates = *request.body.get(&pair.apis[&request.key].request.fields, "ValidateOnly") == Value::Bool(true);
     matches!(request.key, 21 | ALTER_DIRS | 44) && !validates
 }
 
 /// Generates a round: requests for both features, a lasting change to the tiered topic, and the resulting state.
-pub fn requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
+pub(super) fn requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     let mut all = state_requests(pair);
     while all.len() < REQUESTS {

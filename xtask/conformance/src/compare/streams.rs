@@ -20,11 +20,11 @@ use super::{
     value::Value,
 };
 
-pub const HEARTBEAT: i16 = 88;
+pub(super) const HEARTBEAT: i16 = 88;
 const DESCRIBE: i16 = 89;
 
 /// The APIs of a round that concentrates on streams groups. An API that is listed twice is sent twice as often.
-pub const KEYS: [i16; 22] = [88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 89, 93, 8, 8, 8, 9, 16, 37, 42, 47];
+pub(super) const KEYS: [i16; 22] = [88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 89, 93, 8, 8, 8, 9, 16, 37, 42, 47];
 
 const TOPOLOGIES: usize = 8;
 
@@ -33,16 +33,16 @@ const MISSING_SOURCE_TOPICS: i64 = 1;
 const INCORRECTLY_PARTITIONED_TOPICS: i64 = 2;
 const MISSING_INTERNAL_TOPICS: i64 = 3;
 
-pub fn group(n: usize) -> String {
+pub(super) fn group(n: usize) -> String {
     of_round(&format!("w{n}"))
 }
 
-pub fn all_groups() -> Vec<String> {
+pub(super) fn all_groups() -> Vec<String> {
     (0..TOPOLOGIES).map(group).collect()
 }
 
 /// Returns a group's number. Half of the time it is 0, the group that [`form_group`] starts.
-pub fn any_topology(rng: &mut Rng) -> usize {
+pub(super) fn any_topology(rng: &mut Rng) -> usize {
     if rng.bool() { 0 } else { rng.usize(..TOPOLOGIES) }
 }
 
@@ -87,7 +87,7 @@ fn join(n: usize, member: &str) -> Json {
 
 /// Returns the requests that open a round. They configure group `w0`, and lead it from the first join, through the
 /// creation of its internal topics, to the revocation of tasks for a second member.
-pub fn form_group(pair: &Pair, rng: &mut Rng) -> Vec<Request> {
+pub(super) fn form_group(pair: &Pair, rng: &mut Rng) -> Vec<Request> {
     let settings = [
         ("streams.num.standby.replicas", ["0", "1", "2"][rng.usize(..3)]),
         ("streams.rack.aware.assignment.tags", ["", "", "zone"][rng.usize(..3)]),
@@ -99,7 +99,7 @@ pub fn form_group(pair: &Pair, rng: &mut Rng) -> Vec<Request> {
 }
 
 /// Generates the fields of a heartbeat that `member` sends with this `epoch`.
-pub fn heartbeat(rng: &mut Rng, member: &str, epoch: i64) -> Json {
+pub(super) fn heartbeat(rng: &mut Rng, member: &str, epoch: i64) -> Json {
     let n = any_topology(rng);
     let mut fields = match epoch {
         0 => join(n, member),
@@ -137,7 +137,7 @@ fn tasks(rng: &mut Rng) -> Json {
 }
 
 /// Returns the requests that read back the groups, their offsets and their internal topics.
-pub fn state_requests(pair: &Pair) -> Vec<Request> {
+pub(super) fn state_requests(pair: &Pair) -> Vec<Request> {
     let changelog = json!({ "ResourceType": 2, "ResourceName": format!("{}-changelog", group(0)),
         "ConfigurationKeys": ["cleanup.policy"] });
     vec![
@@ -148,7 +148,7 @@ pub fn state_requests(pair: &Pair) -> Vec<Request> {
 }
 
 /// Removes the members, so that their groups can be deleted.
-pub fn leave(pair: &mut Pair) -> Result<()> {
+pub(super) fn leave(pair: &mut Pair) -> Result<()> {
     for group in all_groups() {
         for member in MEMBERS {
             let fields = json!({ "GroupId": group, "MemberId": member, "MemberEpoch": -1 });
@@ -160,7 +160,7 @@ pub fn leave(pair: &mut Pair) -> Result<()> {
 
 /// The members that may have joined each group of a round, to avoid the ties that Kafka breaks in hash order.
 #[derive(Default)]
-pub struct Ties(BTreeMap<String, Joined>);
+pub(super) struct Ties(BTreeMap<String, Joined>);
 
 #[derive(Clone, Default)]
 struct Joined {
@@ -171,7 +171,7 @@ struct Joined {
 
 impl Ties {
     /// Whether a heartbeat leaves its group with the usual names, or else with one member. If so, it is recorded.
-    pub fn admits(&mut self, api: &Api, request: &Request) -> bool {
+    pub(super) fn admits(&mut self, api: &Api, request: &Request) -> bool {
         let field = |name| request.body.get(&api.request.fields, name);
         let (id, member, is_joining) =
             (field("GroupId").as_text(), field("MemberId").as_text(), field("MemberEpoch").int() == 0);
@@ -199,7 +199,7 @@ impl Ties {
 }
 
 /// Whether the internal topics of a heartbeat's topology are small, and cannot be seen by another round.
-pub fn creates_only_own_topics(api: &Api, request: &Request) -> bool {
+pub(super) fn creates_only_own_topics(api: &Api, request: &Request) -> bool {
     let subtopologies = member(request.body.get(&api.request.fields, "Topology"), 1).items();
     let mut topics = subtopologies.iter().flat_map(|it| [3, 5].into_iter().flat_map(|at| member(it, at).items()));
     topics.all(|topic| {
@@ -215,26 +215,26 @@ fn status(api: &Api, response: &Value, code: i64) -> Option<String> {
 }
 
 /// Whether a heartbeat's `response` reports that internal topics are being created.
-pub fn awaits_topics(api: &Api, response: &Value) -> bool {
+pub(super) fn awaits_topics(api: &Api, response: &Value) -> bool {
     api.key == HEARTBEAT && status(api, response, MISSING_INTERNAL_TOPICS).is_some()
 }
 
 /// Whether a heartbeat's `response` lists a user endpoint, although the topics do not determine the tasks.
-pub fn has_endpoint_without_tasks(api: &Api, response: &Value) -> bool {
+pub(super) fn has_endpoint_without_tasks(api: &Api, response: &Value) -> bool {
     let mut problems = [MISSING_SOURCE_TOPICS, INCORRECTLY_PARTITIONED_TOPICS].into_iter();
     problems.any(|code| status(api, response, code).is_some())
         && !response.get(&api.response.fields, "PartitionsByUserEndpoint").items().is_empty()
 }
 
 /// Whether `response` rejects a heartbeat, other than a leave, because its instance ID is in use.
-pub fn is_rejected_rival(api: &Api, request: &Request, response: &Value) -> bool {
+pub(super) fn is_rejected_rival(api: &Api, request: &Request, response: &Value) -> bool {
     let error = errors::name(response.get(&api.response.fields, "ErrorCode").int());
     request.body.get(&api.request.fields, "MemberEpoch").int() >= 0
         && ["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"].contains(&error.as_str())
 }
 
 /// Whether `path` leads into a group that the `response` to StreamsGroupDescribe reports as not ready.
-pub fn is_not_ready(api: &Api, response: &Value, path: &str) -> bool {
+pub(super) fn is_not_ready(api: &Api, response: &Value, path: &str) -> bool {
     response.get(&api.response.fields, "Groups").items().iter().any(|described| {
         let id = plain(member(described, 2)).replace('"', "");
         member(described, 3).as_text() == "NotReady" && path.starts_with(&format!("Groups[{id}]"))
@@ -242,7 +242,7 @@ pub fn is_not_ready(api: &Api, response: &Value, path: &str) -> bool {
 }
 
 /// Whether two `responses` to a heartbeat each report an internal topic with a wrong partition count, but not the same.
-pub fn name_different_wrong_topics(api: &Api, responses: [&Value; 2]) -> bool {
+pub(super) fn name_different_wrong_topics(api: &Api, responses: [&Value; 2]) -> bool {
     let topic = |response| {
         let words = status(api, response, INCORRECTLY_PARTITIONED_TOPICS).filter(|words| words.contains("Existing"))?;
         words.split(' ').find(|word| word.starts_with(PREFIX)).map(str::to_owned)
@@ -252,7 +252,7 @@ pub fn name_different_wrong_topics(api: &Api, responses: [&Value; 2]) -> bool {
 
 /// Returns the words of a status in sorted order, because Kafka lists topics in hash order. The controller's error
 /// message, if topics could not be created, is left out like any other.
-pub fn status_words(detail: &str) -> String {
+pub(super) fn status_words(detail: &str) -> String {
     let detail = detail.split_inclusive("Creation failed").next().unwrap_or_default();
     let mut words: Vec<&str> = detail.split([' ', ',', ';', '.', '[', ']']).filter(|word| !word.is_empty()).collect();
     words.sort_unstable();

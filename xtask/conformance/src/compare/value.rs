@@ -10,7 +10,7 @@ use super::{
 };
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Value {
+pub(super) enum Value {
     Null,
     Bool(bool),
     Int(i64),
@@ -29,12 +29,12 @@ pub enum Value {
 }
 
 impl Value {
-    pub fn text(text: &str) -> Self {
+    pub(super) fn text(text: &str) -> Self {
         Self::Text(text.as_bytes().to_vec())
     }
 
     /// Returns the field's default value.
-    pub fn default_of(field: &Field) -> Self {
+    pub(super) fn default_of(field: &Field) -> Self {
         match field.default.as_deref() {
             Some("null") => Self::Null,
             default => Self::of_kind(&field.kind, default),
@@ -56,17 +56,17 @@ impl Value {
     }
 
     /// Returns the default value of type `kind`, for use as a new array element.
-    pub fn element(kind: &Kind) -> Self {
+    pub(super) fn element(kind: &Kind) -> Self {
         Self::of_kind(kind, None)
     }
 
-    pub fn defaults(fields: &[Field]) -> Self {
+    pub(super) fn defaults(fields: &[Field]) -> Self {
         Self::Struct(fields.iter().map(Self::default_of).collect())
     }
 
     /// Builds a struct value with the schema `fields` from the object `json`, which uses Kafka's field names. Omitted
     /// fields keep their defaults. Panics on an unknown field name.
-    pub fn from_json(fields: &Arc<Vec<Field>>, json: &Json) -> Self {
+    pub(super) fn from_json(fields: &Arc<Vec<Field>>, json: &Json) -> Self {
         let known = |name: &String| fields.iter().any(|field| field.name == *name);
         let names = json.as_object().into_iter().flat_map(|object| object.keys());
         if let Some(unknown) = names.into_iter().find(|name| !known(name)) {
@@ -100,7 +100,7 @@ impl Value {
 
     /// Sets every field of type `records` in this struct to `batches`, including those in nested arrays of structs.
     /// `fields` is the struct's schema.
-    pub fn set_records(&mut self, fields: &[Field], batches: &[Batch]) {
+    pub(super) fn set_records(&mut self, fields: &[Field], batches: &[Batch]) {
         let Self::Struct(values) = self else { return };
         for (field, value) in fields.iter().zip(values) {
             match (&field.kind, value) {
@@ -117,7 +117,7 @@ impl Value {
 
     /// Returns the value of the field `name` in this struct, whose schema is `fields`. Returns a null value if there is
     /// no such field.
-    pub fn get<'a>(&'a self, fields: &[Field], name: &str) -> &'a Self {
+    pub(super) fn get<'a>(&'a self, fields: &[Field], name: &str) -> &'a Self {
         let at = fields.iter().position(|field| field.name == name);
         match (self, at) {
             (Self::Struct(values), Some(at)) => &values[at],
@@ -125,21 +125,21 @@ impl Value {
         }
     }
 
-    pub fn items(&self) -> &[Self] {
+    pub(super) fn items(&self) -> &[Self] {
         match self {
             Self::Array(items) => items,
             _ => &[],
         }
     }
 
-    pub fn int(&self) -> i64 {
+    pub(super) fn int(&self) -> i64 {
         match self {
             Self::Int(value) => *value,
             _ => 0,
         }
     }
 
-    pub fn as_text(&self) -> String {
+    pub(super) fn as_text(&self) -> String {
         match self {
             Self::Text(text) => String::from_utf8_lossy(text).into_owned(),
             _ => String::new(),

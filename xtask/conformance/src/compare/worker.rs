@@ -27,7 +27,7 @@ use super::{
 const ROUNDS: usize = 16;
 const MAX_SHRINK_REQUESTS: usize = 300;
 
-pub struct Worker<'a> {
+pub(super) struct Worker<'a> {
     pair: Pair<'a>,
     served: &'a BothServed,
     report: &'a Report,
@@ -48,7 +48,7 @@ pub struct Worker<'a> {
 
 /// The APIs to test, with their version ranges. `built` holds those that both Apache Kafka and Kafka Lab implement, and
 /// `unbuilt` those that only Apache Kafka implements.
-pub struct BothServed {
+pub(super) struct BothServed {
     pub built: Served,
     pub unbuilt: Served,
 }
@@ -62,7 +62,7 @@ struct Stop {
 }
 
 impl<'a> Worker<'a> {
-    pub fn new(
+    pub(super) fn new(
         number: usize,
         apis: &'a Apis,
         served: &'a BothServed,
@@ -93,13 +93,13 @@ impl<'a> Worker<'a> {
         })
     }
 
-    pub fn secure(&mut self, nodes: &Nodes) {
+    pub(super) fn secure(&mut self, nodes: &Nodes) {
         (self.pair.kafka.addresses, self.pair.lab.addresses) = (nodes.kafka.clone(), nodes.lab.clone());
         self.is_secured = true;
     }
 
     /// Makes every round one of `storage`, on `nodes` whose directories are below `root`.
-    pub fn use_storage(&mut self, nodes: &Nodes, root: &Path) -> Result<()> {
+    pub(super) fn use_storage(&mut self, nodes: &Nodes, root: &Path) -> Result<()> {
         (self.pair.kafka.addresses, self.pair.lab.addresses) = (nodes.kafka.clone(), nodes.lab.clone());
         self.has_storage = true;
         storage::learn_names(&mut self.pair, root)
@@ -135,7 +135,7 @@ impl<'a> Worker<'a> {
         }
     }
 
-    pub fn seed(&mut self, seed: u64) -> Result<()> {
+    pub(super) fn seed(&mut self, seed: u64) -> Result<()> {
         let requests = self.requests(seed);
         let Some(stop) = self.run(&requests, true)? else { return Ok(()) };
         let kind = self.kind(&requests[stop.at], &stop.unknown);
@@ -169,7 +169,7 @@ impl<'a> Worker<'a> {
     /// Sends random requests that change a whole broker or cluster, such as its configs or quorum voters. Reports the
     /// first unexpected difference in the responses, without minimizing it. Nothing else may use the two clusters,
     /// because the requests may break them.
-    pub fn run_cluster_wide(&mut self, seed: u64) -> Result<()> {
+    pub(super) fn run_cluster_wide(&mut self, seed: u64) -> Result<()> {
         let requests = seeds::cluster_wide_requests(&self.pair, &self.served.built, seed);
         self.prepare()?;
         for (at, request) in requests.iter().enumerate() {

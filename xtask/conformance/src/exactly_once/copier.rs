@@ -16,13 +16,13 @@ const RECORDS: usize = 8_000;
 
 /// Tests exactly-once copying with one `TransactionalMessageCopier` per input partition, using manual partition
 /// assignment.
-pub fn by_partition(stage: &mut Stage) -> Result<Outcome> {
+pub(super) fn by_partition(stage: &mut Stage) -> Result<Outcome> {
     copy(stage, &[])
 }
 
 /// Tests exactly-once copying with `TransactionalMessageCopier` instances in a consumer group, which abort some
 /// transactions on purpose.
-pub fn in_a_group(stage: &mut Stage) -> Result<Outcome> {
+pub(super) fn in_a_group(stage: &mut Stage) -> Result<Outcome> {
     copy(stage, &["--group-mode", "--use-group-metadata", "--enable-random-aborts"])
 }
 

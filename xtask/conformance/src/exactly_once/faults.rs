@@ -15,7 +15,7 @@ const DOWN: [Duration; 3] = [Duration::from_secs(2), Duration::from_secs(12), Du
 /// The time for which all nodes are left running before the next node is killed.
 const UP: Duration = Duration::from_secs(6);
 
-pub struct FaultInjector {
+pub(super) struct FaultInjector {
     lasting: Duration,
     until: Instant,
     next: Instant,
@@ -26,23 +26,23 @@ pub struct FaultInjector {
 }
 
 impl FaultInjector {
-    pub fn new(lasting: Duration) -> Self {
+    pub(super) fn new(lasting: Duration) -> Self {
         let now = Instant::now();
         Self { lasting, until: now + lasting, next: now + UP, down: None, nodes: 0, applications: 0 }
     }
 
     /// Restarts the fault period, for a trial that has waited for its applications.
-    pub fn restart(&mut self) {
+    pub(super) fn restart(&mut self) {
         *self = Self::new(self.lasting);
     }
 
-    pub fn is_finished(&self) -> bool {
+    pub(super) fn is_finished(&self) -> bool {
         self.down.is_none() && Instant::now() >= self.until
     }
 
     /// Performs the next fault injection step if one is due. Steps alternate between killing a node and restarting it,
     /// until the fault period ends. Every second kill also kills and restarts one of the application `instances`.
-    pub fn step(&mut self, cluster: &mut Cluster, instances: &mut [Instance]) -> Result<()> {
+    pub(super) fn step(&mut self, cluster: &mut Cluster, instances: &mut [Instance]) -> Result<()> {
         if Instant::now() < self.next {
             return Ok(());
         }

@@ -10,14 +10,14 @@ use anyhow::{Context, Result, ensure};
 use xtask::{peer, tools::which};
 
 #[derive(Clone)]
-pub struct Java {
+pub(super) struct Java {
     class_path: String,
     /// The directory that holds the logs and compiled classes of the Java programs that the exactly-once tests run.
     pub folder: PathBuf,
 }
 
 impl Java {
-    pub fn prepare() -> Result<Self> {
+    pub(super) fn prepare() -> Result<Self> {
         let libs = peer::jars()?.context("this needs Java and Kafka's jars")?;
         ensure!(which("javac").is_some(), "not found: javac; install a JDK 25 or newer");
         let folder = xtask::target().join("exactly-once");
@@ -35,11 +35,11 @@ impl Java {
     }
 
     /// Returns a launcher for the jars in `libs` instead of the broker's.
-    pub fn with_jars(&self, libs: &Path) -> Self {
+    pub(super) fn with_jars(&self, libs: &Path) -> Self {
         Self { class_path: libs.join("*").display().to_string(), folder: self.folder.clone() }
     }
 
-    pub fn command(&self, class: &str, args: &[&str]) -> Command {
+    pub(super) fn command(&self, class: &str, args: &[&str]) -> Command {
         let mut command = Command::new("java");
         command.args(["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", &self.class_path]);
         command.args(["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true"]);
@@ -49,7 +49,7 @@ impl Java {
 
     /// Starts the Java main class `class` with `args`. Its output, including that of later restarts, goes to
     /// `{name}.log` in the log directory.
-    pub fn start(&self, name: &str, class: &str, args: &[&str]) -> Result<Instance> {
+    pub(super) fn start(&self, name: &str, class: &str, args: &[&str]) -> Result<Instance> {
         let log = self.folder.join(format!("{name}.log"));
         let _ = fs::remove_file(&log);
         let output = OpenOptions::new().create(true).append(true).open(log)?;
@@ -62,7 +62,7 @@ impl Java {
 
 /// A running Java application of an exactly-once test, which can be killed and restarted. It is killed with SIGKILL
 /// when dropped.
-pub struct Instance {
+pub(super) struct Instance {
     command: Command,
     child: Child,
     /// The number of times that the application exited with an error on its own and was restarted.
@@ -70,7 +70,7 @@ pub struct Instance {
 }
 
 impl Instance {
-    pub fn kill_and_start(&mut self) -> Result<()> {
+    pub(super) fn kill_and_start(&mut self) -> Result<()> {
         self.end();
         self.child = self.command.spawn()?;
         Ok(())
@@ -78,7 +78,7 @@ impl Instance {
 
     /// Returns whether the program has exited successfully. If it exited with an error, this restarts it, as a
     /// supervisor would.
-    pub fn is_done(&mut self) -> Result<bool> {
+    pub(super) fn is_done(&mut self) -> Result<bool> {
         match self.child.try_wait()? {
             Some(ended) if ended.success() => return Ok(true),
             Some(_) => {

@@ -6,14 +6,14 @@ use lab_history::{Checker, Kind, Numbering, Operation, Position, RecordId, Sink}
 use super::Stage;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Record {
+pub(crate) struct Record {
     pub key: String,
     pub value: String,
 }
 
 impl Stage<'_> {
     /// Reads a topic with Kafka's Java consumer, in partition and offset order.
-    pub fn read(&self, topic: &str) -> Result<Vec<Record>> {
+    pub(crate) fn read(&self, topic: &str) -> Result<Vec<Record>> {
         let out = self.java.command("Read", &[self.cluster.bootstrap(), topic]).output()?;
         ensure!(out.status.success(), "reading {topic}: {}", String::from_utf8_lossy(&out.stderr));
         let text = String::from_utf8(out.stdout)?;
@@ -27,7 +27,7 @@ impl Stage<'_> {
 
 /// Compares the `found` records with the `expected` ones, which must be distinct, and describes those that are lost,
 /// duplicated or unexpected. The result is empty if each wanted record was found exactly once.
-pub fn compare(expected: &[Record], found: &[Record]) -> Vec<String> {
+pub(super) fn compare(expected: &[Record], found: &[Record]) -> Vec<String> {
     let (mut checker, mut ids) = (Checker::default(), Numbering::default());
     for record in expected {
         checker.apply(Operation::Send { record: RecordId::unordered(ids.number(record)), transaction: None });

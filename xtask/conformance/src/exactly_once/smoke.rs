@@ -26,13 +26,13 @@ topic.min.insync.replicas=2
 ";
 
 /// The brokers' settings for streams groups: a standby task for each stateful task, and a shorter failover.
-pub const BROKER_SETTINGS: [(&str, &str); 3] = [
+pub(super) const BROKER_SETTINGS: [(&str, &str); 3] = [
     ("group.streams.num.standby.replicas", "1"),
     ("group.streams.min.session.timeout.ms", "15000"),
     ("group.streams.session.timeout.ms", "15000"),
 ];
 
-pub fn smoke_test(stage: &mut Stage) -> Result<Outcome> {
+pub(super) fn smoke_test(stage: &mut Stage) -> Result<Outcome> {
     let libs = peer::fetch("streams-tests", peer::VERSION, &JARS)?.context("this needs Java and Kafka's jars")?;
     let java = stage.java.with_jars(&libs);
     for topic in TOPICS.split(' ') {

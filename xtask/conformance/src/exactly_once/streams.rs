@@ -36,7 +36,7 @@ const SETTINGS: [&str; 3] =
 
 /// Tests exactly-once processing with a Kafka Streams word count. For each word, the output must contain every count
 /// from 1 to its number of occurrences exactly once.
-pub fn word_count(stage: &mut Stage) -> Result<Outcome> {
+pub(super) fn word_count(stage: &mut Stage) -> Result<Outcome> {
     let line = |n: usize| format!("line-{n}:word-{} word-{} word-{}", n % 7, n % 31, n * n % 101);
     process(stage, "words", "counts", &[("lines", &line)], |inputs| {
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
@@ -52,7 +52,7 @@ pub fn word_count(stage: &mut Stage) -> Result<Outcome> {
 
 /// Tests exactly-once processing with a Kafka Streams join of orders and payments. Each order has zero, one or two
 /// payments, which may arrive before or after it, and each pair must be output exactly once.
-pub fn join(stage: &mut Stage) -> Result<Outcome> {
+pub(super) fn join(stage: &mut Stage) -> Result<Outcome> {
     let order = |n: usize| format!("{n}:order-{n}");
     let payment = |n: usize| format!("{}:payment-{n}", n / 2 * 3 % 1000 + n / 2000 * 1000);
     process(stage, "pairs", "paid", &[("orders", &order), ("payments", &payment)], |inputs| {

@@ -12,7 +12,7 @@ use super::run::{GROUP, Harm, Run};
 const LEADER: usize = 0;
 const FOLLOWERS: [usize; 2] = [1, 2];
 
-pub struct Finding {
+pub(super) struct Finding {
     pub name: &'static str,
     pub weak: &'static str,
     pub repair: &'static str,
@@ -27,7 +27,7 @@ pub struct Finding {
     pub difference: &'static str,
 }
 
-pub const FINDINGS: [Finding; 7] = [
+pub(super) const FINDINGS: [Finding; 7] = [
     Finding {
         name: "broker-restart",
         weak: "min.insync.replicas=3",
@@ -110,13 +110,13 @@ pub const FINDINGS: [Finding; 7] = [
 ];
 
 /// The cluster, and the two runs that a fault strikes.
-pub struct Stage<'a> {
+pub(super) struct Stage<'a> {
     pub kafka: &'a mut Peer,
     pub runs: [Run; 2],
 }
 
 impl Stage<'_> {
-    pub fn command(&mut self, command: &str) -> Result<()> {
+    pub(super) fn command(&mut self, command: &str) -> Result<()> {
         self.runs.iter_mut().try_for_each(|run| run.command(command))
     }
 

@@ -10,10 +10,10 @@ use lab_history::{Checker, Kind, Operation, Position, RecordId, Sink};
 use xtask::{install::Program, interrupt, lab::KillOnDrop};
 
 /// The checker's number for the run's only consumer group.
-pub const GROUP: u32 = 0;
+pub(super) const GROUP: u32 = 0;
 
 #[derive(Clone, Copy)]
-pub enum Harm {
+pub(super) enum Harm {
     /// The send failed, and the record is not in the log.
     Blocked,
     /// The record was acknowledged, but is not in the log or was never processed.
@@ -23,9 +23,9 @@ pub enum Harm {
 }
 
 impl Harm {
-    pub const ALL: [Self; 4] = [Self::Blocked, Self::Lost, Self::Duplicated, Self::AbortedRead];
+    pub(super) const ALL: [Self; 4] = [Self::Blocked, Self::Lost, Self::Duplicated, Self::AbortedRead];
 
-    pub fn heading(self) -> &'static str {
+    pub(super) fn heading(self) -> &'static str {
         match self {
             Self::Blocked => "Blocked",
             Self::Lost => "Lost",
@@ -35,7 +35,7 @@ impl Harm {
     }
 }
 
-pub struct Run {
+pub(super) struct Run {
     command: Command,
     process: KillOnDrop,
     output: BufReader<ChildStdout>,
@@ -49,7 +49,7 @@ pub struct Run {
 
 impl Run {
     /// Starts `xtask/peers/python/findings.py`, which describes its arguments and commands.
-    pub fn start(client: &Program, args: &[&str]) -> Result<Self> {
+    pub(super) fn start(client: &Program, args: &[&str]) -> Result<Self> {
         let mut command = Command::new(&client.path);
         command.args(&client.args).args(args).stdin(Stdio::piped()).stdout(Stdio::piped());
         let (process, output) = spawn(&mut command)?;
@@ -59,7 +59,7 @@ impl Run {
     }
 
     /// Has the clients perform `command`, and adds the events that they report to the history.
-    pub fn command(&mut self, command: &str) -> Result<()> {
+    pub(super) fn command(&mut self, command: &str) -> Result<()> {
         writeln!(self.process.0.stdin.as_ref().context("stdin is piped")?, "{command}")?;
         loop {
             let mut line = String::new();
@@ -75,14 +75,14 @@ impl Run {
     }
 
     /// Kills the clients with SIGKILL, and starts them again.
-    pub fn kill_and_start(&mut self) -> Result<()> {
+    pub(super) fn kill_and_start(&mut self) -> Result<()> {
         self.process.0.kill()?;
         (self.process, self.output) = spawn(&mut self.command)?;
         Ok(())
     }
 
     /// Ends the history, in which every acknowledged record should have reached `sink`.
-    pub fn finish(&mut self, sink: Sink) -> Result<()> {
+    pub(super) fn finish(&mut self, sink: Sink) -> Result<()> {
         // The checker expects each record whose send did not fail, so no send may be pending.
         let reported = self.acknowledged + self.failed.len();
         ensure!(reported == self.sent, "the producer reported the outcome of {reported} of {} sends", self.sent);
@@ -95,7 +95,7 @@ impl Run {
         Ok(())
     }
 
-    pub fn count(&self, harm: Harm) -> u64 {
+    pub(super) fn count(&self, harm: Harm) -> u64 {
         match harm {
             Harm::Blocked => self.failed.iter().filter(|it| !self.checker.has_reached(Sink::Log, **it)).count() as u64,
             Harm::Lost => self.checker.count(Kind::Lost),

@@ -16,7 +16,7 @@ use super::suite::Suite;
 const PACKAGE: &str = "@confluentinc/kafka-javascript@1.10.1";
 
 /// Returns librdkafka's test suite, first downloading and building it under `target/librdkafka` if necessary.
-pub fn prepare() -> Result<Suite> {
+pub(super) fn prepare() -> Result<Suite> {
     let place = xtask::target().join("librdkafka");
     let source = place.join("package/deps/librdkafka");
     fs::create_dir_all(&place)?;

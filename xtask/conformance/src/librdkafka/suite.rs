@@ -12,7 +12,7 @@ use anyhow::{Context, Result};
 use xtask::lab;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scenario {
+pub(super) enum Scenario {
     Default,
     NoAutoCreate,
     /// For the tests in [`DENIALS`], whose client must not be a super user. Controllers without authentication would
@@ -25,19 +25,19 @@ const DENIALS: [&str; 3] = ["0109", "0115", "0119"];
 
 /// A test in librdkafka's suite that needs a broker, with the broker configuration (`scenario`) that it requires.
 #[derive(Clone, Debug)]
-pub struct Test {
+pub(super) struct Test {
     pub name: String,
     scenario: Scenario,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub(super) enum Outcome {
     Passed,
     Failed(String),
     Skipped(String),
 }
 
-pub struct Suite {
+pub(super) struct Suite {
     folder: PathBuf,
     kafka_path: Option<PathBuf>,
     tests: Vec<Test>,
@@ -48,7 +48,7 @@ pub struct Suite {
 }
 
 impl Scenario {
-    pub const ALL: [Self; 3] = [Self::Default, Self::NoAutoCreate, Self::Denials];
+    pub(super) const ALL: [Self; 3] = [Self::Default, Self::NoAutoCreate, Self::Denials];
 
     /// Returns the suite's name for the scenario.
     fn name(self) -> &'static str {
@@ -80,7 +80,7 @@ impl Scenario {
 }
 
 impl Test {
-    pub fn number(&self) -> String {
+    pub(super) fn number(&self) -> String {
         self.name.chars().take(4).collect()
     }
 }
@@ -99,7 +99,7 @@ impl Suite {
     /// Reads the list of librdkafka's tests from the `_TEST(name, flags, ...)` entries of `test.c` in `folder`. Omits
     /// tests that need no broker, manual tests, and share group tests (KIP-932). `kafka_path` is the Kafka installation
     /// that the tests may use, if any.
-    pub fn read(folder: &Path, kafka_path: Option<PathBuf>) -> Result<Self> {
+    pub(super) fn read(folder: &Path, kafka_path: Option<PathBuf>) -> Result<Self> {
         let text = fs::read_to_string(folder.join("test.c"))?;
         let list = text.split_once("struct test tests[] = {").context("test.c has no list of tests")?.1;
         let list = list.split_once("{NULL}").context("the list of tests in test.c is not terminated")?.0;
@@ -122,13 +122,13 @@ impl Suite {
         Ok(Self { folder: folder.to_owned(), kafka_path, tests, consumer_protocol: false, full: false })
     }
 
-    pub fn tests(&self, scenario: Scenario) -> impl Iterator<Item = Test> + '_ {
+    pub(super) fn tests(&self, scenario: Scenario) -> impl Iterator<Item = Test> + '_ {
         self.tests.iter().filter(move |test| test.scenario == scenario).cloned()
     }
 
     /// Runs the librdkafka tests with the four-digit test `number` against the cluster at `bootstrap`, and returns each
     /// test's (name, outcome). The test runner is killed after `limit`.
-    pub fn run(
+    pub(super) fn run(
         &self,
         number: &str,
         scenario: Scenario,

@@ -16,7 +16,7 @@ use xtask::{
 
 use super::member::Member;
 
-pub struct Cluster {
+pub(crate) struct Cluster {
     bootstrap: String,
     nodes: Nodes,
 }
@@ -27,20 +27,20 @@ enum Nodes {
 }
 
 impl Cluster {
-    pub fn ours(binary: &Path) -> Result<Self> {
+    pub(crate) fn ours(binary: &Path) -> Result<Self> {
         Self::ours_with(binary, &[])
     }
 
-    pub fn ours_with(binary: &Path, config: &[(&str, &str)]) -> Result<Self> {
+    pub(crate) fn ours_with(binary: &Path, config: &[(&str, &str)]) -> Result<Self> {
         let nodes = LabCluster::up_with(binary, 3, config)?;
         Ok(Self { bootstrap: nodes.bootstrap.clone(), nodes: Nodes::Ours(nodes) })
     }
 
-    pub fn kafka() -> Result<Option<Self>> {
+    pub(crate) fn kafka() -> Result<Option<Self>> {
         Self::kafka_with(&[])
     }
 
-    pub fn kafka_with(config: &[(&str, &str)]) -> Result<Option<Self>> {
+    pub(crate) fn kafka_with(config: &[(&str, &str)]) -> Result<Option<Self>> {
         let Some(libs) = peer::jars()? else { return Ok(None) };
         // Match `kafka-lab up`, so that the timings are comparable.
         let nodes = Peer::up_with(&libs, 3, &[&[("group.initial.rebalance.delay.ms", "100")], config].concat())?;
@@ -48,24 +48,24 @@ impl Cluster {
         Ok(Some(Self { bootstrap: nodes.bootstrap.clone(), nodes: Nodes::Kafka(nodes) }))
     }
 
-    pub fn bootstrap(&self) -> &str {
+    pub(crate) fn bootstrap(&self) -> &str {
         &self.bootstrap
     }
 
     /// Returns the first `HOST:PORT` of the cluster's bootstrap list.
-    pub fn first(&self) -> &str {
+    pub(crate) fn first(&self) -> &str {
         self.bootstrap.split(',').next().unwrap_or_default()
     }
 
     /// Kills node 1, 2 or 3, as `kill -9` does.
-    pub fn kill(&mut self, node: usize) -> Result<()> {
+    pub(crate) fn kill(&mut self, node: usize) -> Result<()> {
         match &mut self.nodes {
             Nodes::Ours(nodes) => nodes.run_command(&["kill", &node.to_string()]),
             Nodes::Kafka(nodes) => nodes.kill(node - 1),
         }
     }
 
-    pub fn start(&mut self, node: usize) -> Result<()> {
+    pub(crate) fn start(&mut self, node: usize) -> Result<()> {
         match &mut self.nodes {
             Nodes::Ours(nodes) => nodes.run_command(&["start", &node.to_string()]),
             Nodes::Kafka(nodes) => nodes.start(node - 1),
@@ -77,7 +77,7 @@ impl Cluster {
     }
 
     /// Creates `topic`, and waits until every broker knows it and every leader serves it.
-    pub fn create_topic(&self, binary: &Path, topic: &str, partitions: usize) -> Result<()> {
+    pub(crate) fn create_topic(&self, binary: &Path, topic: &str, partitions: usize) -> Result<()> {
         let count = partitions.to_string();
         let args = ["topics", "create", topic, "--partitions", &count, "--replication-factor", "3"];
         lab::poll(Duration::from_secs(60), || self.lab(binary, &args).output().ok().filter(|out| out.status.success()))
@@ -98,13 +98,13 @@ impl Cluster {
         Ok(())
     }
 
-    pub fn topics(&self, binary: &Path) -> Result<Vec<String>> {
+    pub(crate) fn topics(&self, binary: &Path) -> Result<Vec<String>> {
         topics(self.first(), binary)
     }
 
     /// Produces the given number of `records` to `topic` with the `kafka-lab` CLI at `binary`. Each record has a
     /// different key, so that they spread over all partitions.
-    pub fn produce(&self, binary: &Path, topic: &str, records: usize) -> Result<()> {
+    pub(crate) fn produce(&self, binary: &Path, topic: &str, records: usize) -> Result<()> {
         let mut child = self.lab(binary, &["produce", topic, "--key-separator", ":"]).stdin(Stdio::piped()).spawn()?;
         let mut input = child.stdin.take().context("stdin is piped")?;
         for i in 0..records {
@@ -116,7 +116,7 @@ impl Cluster {
     }
 
     /// Returns the group's total lag over all partitions.
-    pub fn lag(&self, binary: &Path, group: &str) -> Result<i64> {
+    pub(crate) fn lag(&self, binary: &Path, group: &str) -> Result<i64> {
         let out = self.lab(binary, &["groups", "describe", group, "--json"]).output()?;
         ensure!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));
         let group: serde_json::Value = serde_json::from_slice(&out.stdout)?;
@@ -131,7 +131,7 @@ impl Cluster {
     ///
     /// The tool must show no lag, and must reject an offset reset while the group is active. All `members` are then
     /// stopped and removed, after which the reset and the group's deletion must succeed.
-    pub fn tools(&self, group: &str, topic: &str, members: &mut Vec<Member>) -> Result<Vec<String>> {
+    pub(crate) fn tools(&self, group: &str, topic: &str, members: &mut Vec<Member>) -> Result<Vec<String>> {
         let Some(libs) = peer::jars()? else { return Ok(Vec::new()) };
         let tool = |args: &[&str]| -> Result<String> {
             let class = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";

@@ -30,7 +30,7 @@ const CONFIG: [(&str, &str); 5] = [
 ];
 
 /// Runs the test on Kafka Lab, and with `kafka` also on Apache Kafka. Returns a message for each failure.
-pub fn run(kafka: bool, binary: &Path) -> Result<Vec<String>> {
+pub(super) fn run(kafka: bool, binary: &Path) -> Result<Vec<String>> {
     let libraries = match member::prepare_for_consumer_protocol() {
         Ok(libraries) => libraries,
         Err(why) => return Ok(vec![format!("the test of the consumer protocol needs python3, go and java: {why:#}")]),

@@ -15,13 +15,13 @@ use super::{
     member::{Library, Member},
 };
 
-pub const TOPIC: &str = "peers";
-pub const GROUP: &str = "peers-group";
-pub const PARTITIONS: usize = 12;
+pub(super) const TOPIC: &str = "peers";
+pub(super) const GROUP: &str = "peers-group";
+pub(super) const PARTITIONS: usize = 12;
 const RECORDS: usize = 1200;
 /// The longest that the consumer group test waits for a rebalance, for all records to be read, or for offsets to be
 /// committed. It exceeds every session and rebalance timeout that the members request.
-pub const TIMEOUT: Duration = Duration::from_secs(90);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// One client library's results in the consumer group test. `read` counts the records that its member consumed. The
 /// other fields give the seconds that the group took to rebalance after that event, or `None` if the rebalance failed.
@@ -35,7 +35,7 @@ struct Row {
 
 /// Runs the consumer group test on `cluster`, with one member per client library. Prints a table of rebalance times,
 /// and returns a message for each failure. The parameter `who` is the cluster's name in the output.
-pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -> Result<Vec<String>> {
+pub(super) fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -> Result<Vec<String>> {
     print_status(&format!("{who}: {} libraries in one group", libraries.len()));
     cluster.create_topic(binary, TOPIC, PARTITIONS)?;
     let mut rows: BTreeMap<&str, Row> = BTreeMap::new();
@@ -81,7 +81,7 @@ fn note<T>(wrong: &mut Vec<Error>, result: Result<T>) -> Option<T> {
     result.map_err(|why| wrong.push(why)).ok()
 }
 
-pub fn no_lag(cluster: &Cluster, binary: &Path) -> Result<i64> {
+pub(super) fn no_lag(cluster: &Cluster, binary: &Path) -> Result<i64> {
     let done = lab::poll(TIMEOUT, || cluster.lag(binary, GROUP).ok().filter(|lag| *lag == 0));
     done.with_context(|| match cluster.lag(binary, GROUP) {
         Ok(lag) => format!("a lag of {lag} after everything was read"),
@@ -91,7 +91,7 @@ pub fn no_lag(cluster: &Cluster, binary: &Path) -> Result<i64> {
 
 /// Waits until the group has rebalanced, so that every partition has exactly one owner and every running member has at
 /// least one partition. Returns the seconds elapsed since `begun`.
-pub fn wait_for_assignment(members: &mut [Member], begun: Instant) -> Result<f64> {
+pub(super) fn wait_for_assignment(members: &mut [Member], begun: Instant) -> Result<f64> {
     let done = lab::poll(TIMEOUT, || {
         let mut owners = [0; PARTITIONS];
         let mut idle = 0;

@@ -5,14 +5,14 @@ use std::path::PathBuf;
 use anyhow::Result;
 use xtask::install::{self, Program};
 
-pub struct Library {
+pub(super) struct Library {
     pub name: &'static str,
     made: fn() -> Result<Program>,
 }
 
 /// The result of installing a client library: the test program that uses it, or the reason that it cannot run on this
 /// machine.
-pub enum Availability {
+pub(super) enum Availability {
     Program(Program),
     Absent(String),
 }
@@ -42,14 +42,14 @@ fn kcat() -> Result<Program> {
 
 /// Installs the client libraries to test, and returns each with its test program or the reason that it is unavailable.
 /// If the list `only` is not empty, it selects the libraries whose names contain one of its strings.
-pub fn prepare(only: &[String]) -> Vec<(Library, Availability)> {
+pub(super) fn prepare(only: &[String]) -> Vec<(Library, Availability)> {
     install_all(
         LIBRARIES.into_iter().filter(|library| only.is_empty() || only.iter().any(|o| library.name_contains(o))),
     )
 }
 
 /// Like [`prepare`], for the libraries with exactly these `names`.
-pub fn prepare_named(names: &[&str]) -> Vec<(Library, Availability)> {
+pub(super) fn prepare_named(names: &[&str]) -> Vec<(Library, Availability)> {
     install_all(LIBRARIES.into_iter().filter(|library| names.contains(&library.name)))
 }
 

@@ -31,7 +31,7 @@ use xtask::{
 use super::group::{GROUP, TOPIC};
 
 /// An installed Kafka client library that can run a member in the consumer group test.
-pub struct Library {
+pub(super) struct Library {
     pub name: &'static str,
     /// The command that starts a consumer group member written with this Kafka client library. The bootstrap servers,
     /// topic and group id are appended as arguments.
@@ -42,7 +42,7 @@ pub struct Library {
 
 /// A running consumer process in the consumer group test, with the assignment and records that it has reported. It is
 /// killed when dropped.
-pub struct Member {
+pub(crate) struct Member {
     pub name: &'static str,
     child: Child,
     output: Receiver<String>,
@@ -59,7 +59,7 @@ pub struct Member {
 
 /// Installs the client libraries for the consumer group test, and returns them. Any that cannot be installed is
 /// reported and skipped.
-pub fn prepare() -> Vec<Library> {
+pub(super) fn prepare() -> Vec<Library> {
     let mut libraries = Vec::new();
     let mut add = |name, made: Result<Program>| match made {
         Ok(program) => libraries.push(Library { name, program, protocol: "classic" }),
@@ -75,7 +75,7 @@ pub fn prepare() -> Vec<Library> {
 }
 
 /// Installs the libraries that support the consumer protocol (KIP-848), and returns them set to use it.
-pub fn prepare_for_consumer_protocol() -> Result<Vec<Library>> {
+pub(super) fn prepare_for_consumer_protocol() -> Result<Vec<Library>> {
     let library = |name, program| Library { name, program, protocol: "consumer" };
     Ok(vec![
         library("librdkafka", install::python("confluent_member.py")?),
@@ -85,7 +85,7 @@ pub fn prepare_for_consumer_protocol() -> Result<Vec<Library>> {
 }
 
 impl Library {
-    pub fn start(&self, bootstrap: &str) -> Result<Member> {
+    pub(super) fn start(&self, bootstrap: &str) -> Result<Member> {
         let mut command = Command::new(&self.program.path);
         if self.name == "kcat" {
             command.args(["-b", bootstrap, "-G", GROUP, "-u", "-f", "record %p %o %s\\n"]);
@@ -123,13 +123,13 @@ impl Library {
 }
 
 impl Member {
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.running
     }
 
     /// Updates the member's known assignment and consumed records from the lines that its process has printed since the
     /// last call.
-    pub fn drain_output(&mut self) {
+    pub(crate) fn drain_output(&mut self) {
         while let Ok(line) = self.output.try_recv() {
             self.handle_line(&line);
         }
@@ -162,7 +162,7 @@ impl Member {
 
     /// Kills the member's process with SIGKILL. It sends no LeaveGroup request, so the coordinator removes it only when
     /// its session times out.
-    pub fn kill(&mut self) {
+    pub(crate) fn kill(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
         self.running = false;
@@ -170,7 +170,7 @@ impl Member {
     }
 
     /// Sends SIGTERM, so the member leaves the group cleanly.
-    pub fn leave(&mut self) -> Result<()> {
+    pub(crate) fn leave(&mut self) -> Result<()> {
         let pid = self.child.id().to_string();
         ensure!(Command::new("kill").arg(pid).status()?.success(), "the member had already exited");
         let ended = lab::poll(Duration::from_secs(30), || self.child.try_wait().ok().flatten());

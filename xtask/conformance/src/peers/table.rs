@@ -85,7 +85,7 @@ fn tables() -> Vec<Table> {
 /// The results of testing one client library against one cluster: its version, and the outcome of each step, keyed by
 /// (table index, step index).
 #[derive(Default)]
-pub struct Row {
+pub(super) struct Row {
     version: String,
     cells: BTreeMap<(usize, usize), Cell>,
 }
@@ -121,11 +121,11 @@ impl Cell {
     }
 }
 
-pub type Rows = BTreeMap<&'static str, Row>;
+pub(super) type Rows = BTreeMap<&'static str, Row>;
 
 /// Runs every test step for each available client library on `cluster`, and returns the results by library name. `who`
 /// names the cluster in progress messages. Several libraries run at a time, because most of the time is spent waiting.
-pub fn run(who: &str, cluster: &Cluster, libraries: &[(Library, Availability)], binary: &Path) -> Result<Rows> {
+pub(super) fn run(who: &str, cluster: &Cluster, libraries: &[(Library, Availability)], binary: &Path) -> Result<Rows> {
     let next = AtomicUsize::new(0);
     let rows = Mutex::new(Rows::new());
     std::thread::scope(|scope| {
@@ -206,7 +206,7 @@ impl Runner<'_> {
 ///
 /// Returns a message for each step where the two differ, or for each failed step if `theirs` is `None`. Failures listed
 /// in `known.txt` are left out.
-pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
+pub(super) fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (t, table) in tables().iter().enumerate() {
         println!("\n## {}\n", table.title);

@@ -216,7 +216,7 @@ impl Consumer {
 
     /// Stops automatic offset commits, including the commit on close. Call this if polled records could not be
     /// processed, so that their offsets are not committed.
-    pub fn disable_auto_commit(&mut self) {
+    pub(crate) fn disable_auto_commit(&mut self) {
         self.membership.iter_mut().for_each(Membership::disable_auto_commit);
     }
 

@@ -9,7 +9,7 @@ use crate::client::security::{exception, is_denial};
 
 impl Producer {
     /// Returns the exception for the producer's failed login or missing permission, while that lasts.
-    pub fn access_error(&self) -> Option<&str> {
+    pub(crate) fn access_error(&self) -> Option<&str> {
         self.access.get()
     }
 

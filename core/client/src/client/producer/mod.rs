@@ -274,7 +274,7 @@ impl Producer {
     }
 
     /// The number of records that failed permanently.
-    pub fn failed_records(&self) -> u64 {
+    pub(crate) fn failed_records(&self) -> u64 {
         self.failed
     }
 

@@ -182,11 +182,6 @@ impl ShareConsumer {
         self.drive(ctx);
     }
 
-    /// Whether any acknowledgement is unsent or awaits its response.
-    pub fn has_pending_acknowledgements(&self) -> bool {
-        self.sessions.values().any(Session::has_acknowledgements)
-    }
-
     /// Whether the consumer has shut down, closed its share sessions and left its group.
     pub fn is_closed(&self) -> bool {
         self.has_finished() && self.membership.has_left()

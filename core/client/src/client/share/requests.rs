@@ -34,7 +34,6 @@ pub(super) struct Session {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     is_fetch: bool,
-    has_acknowledgements: bool,
 }
 
 impl Session {
@@ -48,15 +47,11 @@ impl Session {
         self.epoch == INITIAL_EPOCH && self.in_flight.is_none()
     }
 
-    pub(super) fn has_acknowledgements(&self) -> bool {
-        !self.pending.is_empty() || self.in_flight.is_some_and(|request| request.has_acknowledgements)
-    }
-
     /// Starts a request. Returns its share session epoch and the acknowledgements that it must carry.
     fn begin_request(&mut self, is_fetch: bool) -> (i32, Acknowledgements) {
         let epoch = self.epoch;
         self.epoch = epoch.checked_add(1).unwrap_or(1);
-        self.in_flight = Some(InFlight { is_fetch, has_acknowledgements: !self.pending.is_empty() });
+        self.in_flight = Some(InFlight { is_fetch });
         self.is_due = false;
         (epoch, std::mem::take(&mut self.pending))
     }

@@ -27,12 +27,13 @@ pub use offsets::{Leaders, Offsets, OnPartitionError, delete_records, leaders, l
 pub use offsets_file::OffsetsFile;
 pub use quorum::{Quorum, describe_quorum};
 pub use reset::{ResetTarget, commit_offsets, plan_reset};
+pub(crate) use share_groups::delete_share_offsets;
 pub use share_groups::{
-    ShareOffset, ShareOffsets, alter_share_offsets, delete_share_offsets, describe_share_group, share_offsets,
-    share_offsets_in,
+    ShareOffset, ShareOffsets, alter_share_offsets, describe_share_group, share_offsets, share_offsets_in,
 };
 pub(super) use streams_groups::describe_streams_group;
-pub use topics::{create_topic, delete_topic, describe_topics, list_topics};
+pub(crate) use topics::list_topics;
+pub use topics::{create_topic, delete_topic, describe_topics};
 
 /// Sends the requests of admin operations to a cluster.
 pub trait Transport {

@@ -143,7 +143,7 @@ pub fn alter_share_offsets<C: Transport>(
 }
 
 /// Deletes the state of a share group in `topics`, and returns the result for each. The group must have no members.
-pub fn delete_share_offsets<C: Transport>(
+pub(crate) fn delete_share_offsets<C: Transport>(
     cluster: &mut C,
     group: &str,
     coordinator: i32,

@@ -13,7 +13,7 @@ use super::{AdminResult, Destination, Transport, check, first, single};
 const TIMEOUT_MS: i32 = 30_000;
 
 /// Returns the sorted names of all topics.
-pub fn list_topics<C: Transport>(cluster: &mut C, include_internal: bool) -> AdminResult<Vec<String>, C> {
+pub(crate) fn list_topics<C: Transport>(cluster: &mut C, include_internal: bool) -> AdminResult<Vec<String>, C> {
     let topics = cluster.metadata("listTopics", None)?.topics.into_iter();
     let mut names: Vec<String> = topics.filter(|t| include_internal || !t.is_internal).filter_map(|t| t.name).collect();
     names.order_by(Ord::cmp);

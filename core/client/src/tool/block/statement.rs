@@ -255,7 +255,7 @@ impl Word {
     }
 
     /// Returns the text, unless a part of it is missing.
-    pub fn whole(&self) -> Result<&str, String> {
+    pub(super) fn whole(&self) -> Result<&str, String> {
         match &self.gap {
             None => Ok(&self.text),
             Some(gap) => Err(format!("Replace {gap} with a value: this console has none for it.")),

@@ -22,7 +22,7 @@ pub(super) struct Transcript<'a> {
 }
 
 impl<'a> Transcript<'a> {
-    pub fn new(text: &'a str) -> Self {
+    pub(super) fn new(text: &'a str) -> Self {
         Self {
             lines: text.lines().collect(),
             next: 0,
@@ -33,17 +33,17 @@ impl<'a> Transcript<'a> {
         }
     }
 
-    pub fn position(&self) -> usize {
+    pub(super) fn position(&self) -> usize {
         self.next
     }
 
     /// Returns a command as it was written: its comment, `first`, and the lines that have been read since the position `start`.
-    pub fn written(&mut self, first: &str, start: usize) -> String {
+    pub(super) fn written(&mut self, first: &str, start: usize) -> String {
         [self.comment.take().as_slice(), &[first], &self.lines[start..self.next]].concat().join("\n")
     }
 
     /// Returns the next line that begins a command, without its prompt.
-    pub fn next_command(&mut self) -> Option<&'a str> {
+    pub(crate) fn next_command(&mut self) -> Option<&'a str> {
         loop {
             let line = without_markdown(self.next_if(|_| true)?.trim());
             let prompted = after_prompt(line);
@@ -61,21 +61,21 @@ impl<'a> Transcript<'a> {
         }
     }
 
-    pub fn next_continuation(&mut self) -> Option<&'a str> {
+    pub(crate) fn next_continuation(&mut self) -> Option<&'a str> {
         let line = self.next_if(|_| true)?;
         // Bash prints this prompt before a continued line.
         Some(line.strip_prefix("> ").filter(|_| self.has_prompt).unwrap_or(line))
     }
 
     /// Returns the next line if it begins with an option.
-    pub fn next_options(&mut self) -> Option<&'a str> {
+    pub(crate) fn next_options(&mut self) -> Option<&'a str> {
         self.next_if(|line| {
             line.trim_start().strip_prefix("--").is_some_and(|rest| rest.starts_with(char::is_alphabetic))
         })
     }
 
     /// Returns the lines before the line `end`, or `None` if there is no such line.
-    pub fn here_document(&mut self, end: &str) -> Option<String> {
+    pub(crate) fn here_document(&mut self, end: &str) -> Option<String> {
         let rest = &self.lines[self.next..];
         let Some(length) = rest.iter().position(|line| line.trim_start_matches("> ").trim() == end) else {
             self.next = self.lines.len();
@@ -88,7 +88,7 @@ impl<'a> Transcript<'a> {
     }
 
     /// Returns the records that follow the command `tool`, if that is the console producer.
-    pub fn typed_records(&mut self, tool: &str) -> Option<String> {
+    pub(crate) fn typed_records(&mut self, tool: &str) -> Option<String> {
         let is_record = |line: &str| {
             let is_typed = line.starts_with('>') || after_prompt(line).is_none() && !is_remark(line.trim());
             tool == "kafka-console-producer" && is_typed && !is_command(line.trim_start_matches('>'))
@@ -106,7 +106,7 @@ impl<'a> Transcript<'a> {
     }
 
     /// Returns what the latest command has printed in the transcript, if anything.
-    pub fn output(&mut self) -> Option<String> {
+    pub(super) fn output(&mut self) -> Option<String> {
         let has_prompt = self.has_prompt;
         let mut output = String::new();
         while let Some(line) = self.next_if(|line| has_prompt && after_prompt(line).is_none() && !is_command(line)) {
@@ -116,7 +116,7 @@ impl<'a> Transcript<'a> {
     }
 
     /// Returns the sentence on the lines that were not taken as commands, if they might have been meant as such.
-    pub fn remark(&self, is_empty: bool) -> Option<String> {
+    pub(crate) fn remark(&self, is_empty: bool) -> Option<String> {
         match self.output_lines {
             0 if is_empty && self.has_commented_command => {
                 Some("That is a comment. If # is a prompt, remove it.".into())

@@ -25,7 +25,7 @@ pub(super) enum Formatter {
 }
 
 impl Formatter {
-    pub fn read(flags: &Flags) -> Result<Self, Stop> {
+    pub(super) fn read(flags: &Flags) -> Result<Self, Stop> {
         match flags.value("formatter").filter(|class| !class.ends_with(".DefaultMessageFormatter")) {
             None => Format::read(flags).map(Self::Default),
             Some(OFFSETS_FORMATTER) => {
@@ -40,7 +40,7 @@ impl Formatter {
         }
     }
 
-    pub fn line(&self, polled: &Polled) -> Result<Vec<u8>, String> {
+    pub(super) fn line(&self, polled: &Polled) -> Result<Vec<u8>, String> {
         match self {
             Self::Default(format) => format.line(polled),
             Self::OffsetCommits => {
@@ -79,7 +79,7 @@ enum Deserializer {
 }
 
 impl Format {
-    pub fn read(flags: &Flags) -> Result<Self, Stop> {
+    pub(super) fn read(flags: &Flags) -> Result<Self, Stop> {
         let mut format = Self {
             value: true,
             key_separator: "\t".into(),
@@ -116,7 +116,7 @@ impl Format {
     }
 
     /// Formats a record as a line of output. Returns an error if a deserializer fails.
-    pub fn line(&self, polled: &Polled) -> Result<Vec<u8>, String> {
+    pub(super) fn line(&self, polled: &Polled) -> Result<Vec<u8>, String> {
         let record = &polled.record;
         let timestamp_type = if polled.is_log_append_time { "LogAppendTime" } else { "CreateTime" };
         let labels = [

@@ -72,7 +72,7 @@ pub(in crate::tool) struct ConsumeLoop {
 }
 
 impl ConsumeLoop {
-    pub fn new(
+    pub(crate) fn new(
         consumer: Source,
         options: ConsumeOptions,
         command: Arc<dyn ConsumeCommand>,
@@ -85,7 +85,7 @@ impl ConsumeLoop {
 
     /// Handles a network event, timer or interrupt, then polls the consumer and prints the records to `out`. Returns
     /// `true` once the tool has finished and requested its exit.
-    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
+    pub(crate) fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
         if matches!(input, Input::Frame { .. }) {
             self.command.response_arrived();
         }
@@ -126,13 +126,13 @@ impl ConsumeLoop {
         true
     }
 
-    pub fn abandon(&self, out: &mut Out) {
+    pub(crate) fn abandon(&self, out: &mut Out) {
         self.command.report(ConsumeEvent::Abandoned, out);
     }
 
     /// Ends the pending write, of which the last `missing` bytes did not reach standard output. The records that were
     /// written whole count as processed. If there are others, the consumer returns to them and stops.
-    pub fn written(&mut self, ctx: &mut Ctx<'_>, mut missing: usize) {
+    pub(crate) fn written(&mut self, ctx: &mut Ctx<'_>, mut missing: usize) {
         while missing > 0
             && let Some((polled, len)) = self.unwritten.pop()
         {
@@ -147,13 +147,13 @@ impl ConsumeLoop {
     }
 
     /// Stops without a further offset commit, because the reader of standard output may have left records unread.
-    pub fn reader_left(&mut self) {
+    pub(crate) fn reader_left(&mut self) {
         self.unwritten.clear();
         self.consumer.stop_committing();
         self.stopping = true;
     }
 
-    pub fn deadline_ms(&self) -> Option<u64> {
+    pub(crate) fn deadline_ms(&self) -> Option<u64> {
         let consumer = self.consumer.deadline().map(Time::as_ms);
         consumer.into_iter().chain(self.idle_until_ms()).chain(self.close_by_ms).min()
     }

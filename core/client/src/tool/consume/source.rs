@@ -40,7 +40,7 @@ macro_rules! either {
 }
 
 impl Source {
-    pub fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<Polled> {
+    pub(crate) fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<Polled> {
         match self {
             Self::Offsets(consumer) => {
                 let records = consumer.poll(ctx).into_iter();
@@ -64,7 +64,7 @@ impl Source {
 
     /// Returns the polled records that the tool will not print before it exits. A consumer rewinds to them, so that its
     /// final offset commit excludes them. A share consumer releases them when it closes.
-    pub fn put_back(&mut self, ctx: &mut Ctx<'_>, records: &[Polled]) {
+    pub(crate) fn put_back(&mut self, ctx: &mut Ctx<'_>, records: &[Polled]) {
         let Self::Offsets(consumer) = self else { return };
         for run in records.chunk_by(|a, b| a.record.partition == b.record.partition).rev() {
             let _ = consumer.seek(ctx, &run[0].record.partition, OffsetReset::Offset(run[0].record.offset));
@@ -72,7 +72,7 @@ impl Source {
     }
 
     /// Notes that `record` has been written or, if `is_skipped`, could not be formatted.
-    pub fn processed(&mut self, record: &FetchedRecord, is_skipped: bool) {
+    pub(crate) fn processed(&mut self, record: &FetchedRecord, is_skipped: bool) {
         if let Self::Share { consumer, how } = self {
             let how = if is_skipped { AcknowledgeType::Reject } else { *how };
             // A record that the consumer no longer holds is delivered again.
@@ -81,45 +81,45 @@ impl Source {
     }
 
     /// Ensures that the records polled since the last offset commit are delivered again.
-    pub fn stop_committing(&mut self) {
+    pub(crate) fn stop_committing(&mut self) {
         if let Self::Offsets(consumer) = self {
             consumer.disable_auto_commit();
         }
     }
 
-    pub fn at_end(&self) -> bool {
+    pub(crate) fn at_end(&self) -> bool {
         matches!(self, Self::Offsets(consumer) if consumer.at_readable_end())
     }
 
     /// Describes a batch that the consumer cannot read, and therefore cannot get past.
-    pub fn unreadable(&self) -> Option<String> {
+    pub(crate) fn unreadable(&self) -> Option<String> {
         match self {
             Self::Offsets(consumer) => consumer.unreadable(),
             Self::Share { .. } => None,
         }
     }
 
-    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
+    pub(crate) fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
         either!(self, consumer => consumer.handle(ctx, input));
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         either!(self, consumer => consumer.deadline())
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         either!(self, consumer => consumer.is_closed())
     }
 
-    pub fn fatal_error(&self) -> Option<&str> {
+    pub(crate) fn fatal_error(&self) -> Option<&str> {
         either!(self, consumer => consumer.fatal_error())
     }
 
-    pub fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
+    pub(crate) fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
         either!(self, consumer => consumer.topic_error(topic))
     }
 
-    pub fn retry_cause(&self) -> Option<String> {
+    pub(crate) fn retry_cause(&self) -> Option<String> {
         either!(self, consumer => consumer.retry_cause())
     }
 }

@@ -30,7 +30,7 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub fn read(flags: &Flags) -> Result<Self, Stop> {
+    pub(super) fn read(flags: &Flags) -> Result<Self, Stop> {
         if let Some(class) = flags.value("line-reader").filter(|class| !class.ends_with(".LineMessageReader")) {
             return failed(format!("The reader {class} is not supported: the lab has only LineMessageReader"));
         }
@@ -76,7 +76,7 @@ impl Reader {
 
     /// Parses an input line into a record's headers, key and value, using the configured separators. The caller sets
     /// the topic. `number` is the line number for error messages.
-    pub fn record(&self, line: &Bytes, number: u64) -> Result<Record, String> {
+    pub(super) fn record(&self, line: &Bytes, number: u64) -> Result<Record, String> {
         let mut rest = &line[..];
         let mut field =
             |is_parsed: bool, separator: &str, name: &str| match is_parsed.then(|| split_once(rest, separator)) {

@@ -83,7 +83,12 @@ enum Phase {
 }
 
 impl ProduceLoop {
-    pub fn start(config: ProducerConfig, command: Box<dyn ProduceCommand>, is_piped: bool, ctx: &mut Ctx<'_>) -> Self {
+    pub(crate) fn start(
+        config: ProducerConfig,
+        command: Box<dyn ProduceCommand>,
+        is_piped: bool,
+        ctx: &mut Ctx<'_>,
+    ) -> Self {
         let (lines, expects_aborts) = (LineSplitter::new(config.max_request_size), config.aborts > 0);
         let mut producer = Producer::start(config, ctx);
         producer.send_first_batch_alone();
@@ -106,16 +111,16 @@ impl ProduceLoop {
     }
 
     /// Makes `record` the whole input.
-    pub fn send_only(&mut self, record: Record) {
+    pub(crate) fn send_only(&mut self, record: Record) {
         (self.held, self.phase) = (Some(record), Phase::Draining);
     }
 
-    pub fn wants_input(&self) -> bool {
+    pub(crate) fn wants_input(&self) -> bool {
         self.phase == Phase::Reading && self.held.is_none()
     }
 
     /// Buffers bytes of standard input for the next [`Self::handle`]. An empty slice signals the end of input.
-    pub fn input(&mut self, bytes: &[u8]) {
+    pub(crate) fn input(&mut self, bytes: &[u8]) {
         if self.phase == Phase::Reading {
             self.lines.push(bytes);
             if bytes.is_empty() {
@@ -127,7 +132,7 @@ impl ProduceLoop {
 
     /// Handles a network event, timer, typed line or interrupt, then passes the buffered input lines to the producer.
     /// Returns `true` once the tool has finished and requested its exit.
-    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
+    pub(crate) fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
         match input {
             // A second interrupt does not wait for acknowledgements.
             Input::Command(Command::Type(line)) if line == INTERRUPT && self.phase != Phase::Reading => {
@@ -165,7 +170,7 @@ impl ProduceLoop {
         true
     }
 
-    pub fn end(&mut self, ending: Ending, out: &mut Out) {
+    pub(crate) fn end(&mut self, ending: Ending, out: &mut Out) {
         self.command.end(ending, &self.producer, out);
     }
 

@@ -26,7 +26,7 @@ pub(super) struct Span {
 
 impl Progress {
     /// Adds a read, and returns the earlier reads of the same offsets.
-    pub fn read(&mut self, new: Span) -> Vec<Span> {
+    pub(super) fn read(&mut self, new: Span) -> Vec<Span> {
         // A consumer that keeps its partition goes back only on purpose (`KafkaConsumer.seek`).
         if self.position.is_some_and(|(consumer, next)| consumer == new.consumer && new.start < next) {
             self.discard_from(new.start);
@@ -51,14 +51,14 @@ impl Progress {
     }
 
     /// Treats the offsets from `offset` on as unread.
-    pub fn discard_from(&mut self, offset: i64) {
+    pub(crate) fn discard_from(&mut self, offset: i64) {
         self.spans.retain(|it| it.start < offset);
         if let Some(last) = self.spans.last_mut() {
             last.end = last.end.min(offset);
         }
     }
 
-    pub fn has_uncommitted(&self, consumer: NodeId) -> bool {
+    pub(crate) fn has_uncommitted(&self, consumer: NodeId) -> bool {
         self.spans.iter().any(|it| it.consumer == consumer && it.end > self.committed)
     }
 }

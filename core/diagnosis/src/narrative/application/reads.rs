@@ -32,13 +32,13 @@ enum Reader {
 
 impl Reads {
     /// Whether `consumer` is a member that has committed every record that it read.
-    pub fn has_committed_all(&self, consumer: NodeId) -> bool {
+    pub(crate) fn has_committed_all(&self, consumer: NodeId) -> bool {
         matches!(self.reader(consumer), Some(Reader::Group(_)))
             && !self.progress.values().any(|it| it.has_uncommitted(consumer))
     }
 
     /// Notes a seek, after which records are read again on purpose.
-    pub fn seek(&mut self, consumer: NodeId, partition: &TopicPartition) {
+    pub(crate) fn seek(&mut self, consumer: NodeId, partition: &TopicPartition) {
         if let Some(progress) = self.progress_of(consumer, partition) {
             progress.discard_from(0);
             progress.position = None;

@@ -44,7 +44,7 @@ struct Transaction {
 
 impl Transactions {
     /// Takes every event, including frames and those of `__transaction_state`.
-    pub fn observe_request(&mut self, event: &Event) -> Option<()> {
+    pub(crate) fn observe_request(&mut self, event: &Event) -> Option<()> {
         match &event.kind {
             EventKind::Sent(frame) => match (ApiKey::from_code(frame.api_key)?, frame.response) {
                 (api @ (ApiKey::InitProducerId | ApiKey::EndTxn), false) => {

@@ -11,19 +11,19 @@ use super::run::{Run, isolate, text};
 const SEED: u64 = 0x7F3A;
 const OPENS: Time = Time::from_ms(15_000);
 
-pub fn run(scenario: &str, script: &str) -> Run {
+pub(super) fn run(scenario: &str, script: &str) -> Run {
     let mut run = Run::new(scenario, SEED, OPENS);
     run.script(script).unwrap();
     run
 }
 
-pub fn narrate(scenario: &str, script: &str) -> String {
+pub(super) fn narrate(scenario: &str, script: &str) -> String {
     let run = run(scenario, script);
     text(&run.narratives(&run.world.view()))
 }
 
 /// Folds what `report` makes of each event, without causes that cross processes. Returns the text and the loss.
-pub fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (String, Option<u64>) {
+pub(super) fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (String, Option<u64>) {
     let local = |event: &Event| Event { cause: event.cause.filter(|it| it.node() == event.node), ..event.clone() };
     let mut events: Vec<Event> = run.trace.iter().map(local).filter_map(report).collect();
     // The events of a controller arrive after those of the brokers that act on them.
@@ -37,13 +37,13 @@ pub fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (Stri
     (text(&narratives.at(&view, OPENS, &TopicPartition::new("orders", 0))), narratives.lost(view.at, None))
 }
 
-pub fn of_servers(event: Event) -> Option<Event> {
+pub(super) fn of_servers(event: Event) -> Option<Event> {
     (event.node.0 <= 103).then_some(event)
 }
 
 /// Asserts that `reported` has one line for each of `lines`, in which `*` stands for any text.
 #[track_caller]
-pub fn assert_lines(reported: &str, lines: &[&str]) {
+pub(super) fn assert_lines(reported: &str, lines: &[&str]) {
     let matches = |(line, pattern): (&str, &&str)| {
         let mut pieces = pattern.split('*');
         let rest = line.strip_prefix(pieces.next().unwrap());

@@ -12,12 +12,12 @@ use super::{
     run::{Run, isolate, text},
 };
 
-pub fn latest(run: &Run) -> Narrative {
+pub(super) fn latest(run: &Run) -> Narrative {
     run.narratives(&run.world.view()).pop().unwrap()
 }
 
 #[track_caller]
-pub fn assert_ending(run: &Run, lines: &[&str]) {
+pub(super) fn assert_ending(run: &Run, lines: &[&str]) {
     let steps = latest(run).steps;
     let last: Vec<&str> = steps[steps.len() - lines.len()..].iter().map(|it| it.text.as_str()).collect();
     assert_lines(&last.join("\n"), lines);

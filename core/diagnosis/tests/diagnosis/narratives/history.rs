@@ -13,16 +13,16 @@ use lab_runtime::{
 use super::run::Run;
 
 /// Returns the total that the narratives report at the time of `view`.
-pub fn reported(run: &Run, view: &ClusterView, kind: HarmKind) -> u64 {
+pub(super) fn reported(run: &Run, view: &ClusterView, kind: HarmKind) -> u64 {
     run.narratives.harms(view, run.opened).iter().find(|it| it.kind == kind).map_or(0, |it| it.records)
 }
 
-pub fn duplicated(run: &Run, view: &ClusterView) -> u64 {
+pub(super) fn duplicated(run: &Run, view: &ClusterView) -> u64 {
     deliveries(run, view).count(Kind::Duplicated)
 }
 
 /// Counts the records of a single partition that `consumer` has passed without receiving them.
-pub fn skipped(run: &Run, view: &ClusterView, consumer: &ConsumerView) -> u64 {
+pub(super) fn skipped(run: &Run, view: &ClusterView, consumer: &ConsumerView) -> u64 {
     let mut checker = deliveries(run, view);
     let sink = Sink::Delivered(consumer.id.0 as u32);
     let (last, _) = checker.copies(sink, RecordId::default()).last().unwrap();
@@ -35,7 +35,7 @@ pub fn skipped(run: &Run, view: &ClusterView, consumer: &ConsumerView) -> u64 {
 }
 
 /// Counts the reads of records whose transaction is open in the logs of `before`, and aborted in those of `view`.
-pub fn aborted(run: &Run, before: &ClusterView, view: &ClusterView) -> u64 {
+pub(super) fn aborted(run: &Run, before: &ClusterView, view: &ClusterView) -> u64 {
     let mut checker = deliveries(run, view);
     for (record, _) in stored(before).filter(|(_, it)| it.transaction == InTransaction::Open) {
         let (_, now) = stored(view).find(|(it, _)| *it == record).unwrap();

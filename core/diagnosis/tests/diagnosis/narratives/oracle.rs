@@ -20,13 +20,13 @@ use super::{
 const JITTER_MS: u64 = 1000;
 
 /// A snapshot of the narratives and the simulator, taken just before each action.
-pub struct Moment {
+pub(super) struct Moment {
     pub view: ClusterView,
     pub outcome: Outcome,
     pub narratives: Vec<Narrative>,
 }
 
-pub struct Oracle<'a> {
+pub(super) struct Oracle<'a> {
     run: &'a Run,
     start: &'a World,
     moments: &'a [Moment],
@@ -35,11 +35,11 @@ pub struct Oracle<'a> {
 }
 
 impl<'a> Oracle<'a> {
-    pub fn new(run: &'a Run, start: &'a World, moments: &'a [Moment]) -> Self {
+    pub(super) fn new(run: &'a Run, start: &'a World, moments: &'a [Moment]) -> Self {
         Self { run, start, moments, forks: BTreeMap::new() }
     }
 
-    pub fn check(&mut self) -> Result<(), String> {
+    pub(super) fn check(&mut self) -> Result<(), String> {
         for moment in self.moments {
             let context = |why| format!("at {} ms, {why}\n{}", moment.view.at.as_ms(), text(&moment.narratives));
             self.check_moment(moment).map_err(context)?;

@@ -8,7 +8,7 @@ use lab_runtime::{
 };
 use lab_sim::sim::{Scenario, World, parse_action};
 
-pub struct Run {
+pub(super) struct Run {
     pub world: World,
     pub narratives: Narratives,
     pub opened: Time,
@@ -18,7 +18,7 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn new(scenario: &str, seed: u64, opened: Time) -> Self {
+    pub(super) fn new(scenario: &str, seed: u64, opened: Time) -> Self {
         let mut world = World::new(Scenario::parse(scenario).unwrap(), seed);
         world.set_tracing(true);
         let mut run = Self { world, opened, narratives: Narratives::default(), trace: Vec::new(), taken: 0 };
@@ -27,7 +27,7 @@ impl Run {
     }
 
     /// Runs actions as links write them, but with the names of clients, and waits such as `6s`.
-    pub fn script(&mut self, script: &str) -> Result<(), String> {
+    pub(super) fn script(&mut self, script: &str) -> Result<(), String> {
         for word in script.split(' ') {
             if let Some(seconds) = word.strip_suffix('s').and_then(|it| it.parse::<u64>().ok()) {
                 self.wait(seconds * 1000);
@@ -45,7 +45,7 @@ impl Run {
         Ok(())
     }
 
-    pub fn wait(&mut self, ms: u64) {
+    pub(super) fn wait(&mut self, ms: u64) {
         self.world.run_for(ms);
         assert!(self.world.events().first() <= self.taken, "the simulator evicted unread events");
         for event in self.world.events_since(self.taken) {
@@ -57,18 +57,18 @@ impl Run {
         self.taken = self.world.events().len();
     }
 
-    pub fn narratives(&self, view: &ClusterView) -> Vec<Narrative> {
+    pub(super) fn narratives(&self, view: &ClusterView) -> Vec<Narrative> {
         self.narratives.at(view, self.opened, &TopicPartition::new("orders", 0))
     }
 }
 
-pub fn isolate(node: i32) -> String {
+pub(super) fn isolate(node: i32) -> String {
     let others = [1, 2, 3, 101, 102, 103].into_iter().filter(|it| *it != node);
     others.map(|other| format!("cut:{node}:{other}")).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the steps of `narratives`, one to a line, with each narrative's first step unindented.
-pub fn text(narratives: &[Narrative]) -> String {
+pub(super) fn text(narratives: &[Narrative]) -> String {
     let lines =
         |narrative: &Narrative| narrative.steps.iter().map(|it| it.text.as_str()).collect::<Vec<_>>().join("\n  ");
     narratives.iter().map(lines).collect::<Vec<_>>().join("\n")

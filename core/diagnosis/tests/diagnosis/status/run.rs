@@ -13,7 +13,7 @@ use lab_runtime::{
 };
 use lab_sim::sim::{Scenario, World, read_action};
 
-pub struct Run {
+pub(super) struct Run {
     pub world: World,
     /// The events so far, except those in the background.
     pub events: Vec<Event>,
@@ -27,7 +27,7 @@ pub struct Run {
 
 impl Run {
     /// Runs `scenario` up to the time at which the page opens it.
-    pub fn new(scenario: &str, seed: u64) -> Self {
+    pub(super) fn new(scenario: &str, seed: u64) -> Self {
         let mut world = World::new(Scenario::parse(scenario).unwrap(), seed);
         world.set_tracing(true);
 
@@ -45,14 +45,14 @@ impl Run {
         run
     }
 
-    pub fn after(scenario: &str, lines: &[&str]) -> Self {
+    pub(super) fn after(scenario: &str, lines: &[&str]) -> Self {
         let mut run = Self::new(scenario, 1);
         run.script(lines);
         run
     }
 
     /// Runs waits such as `5s`, and commands. A second passes after each command.
-    pub fn script(&mut self, lines: &[&str]) {
+    pub(super) fn script(&mut self, lines: &[&str]) {
         for line in lines {
             let seconds = line.strip_suffix('s').and_then(|it| it.parse().ok());
             if seconds.is_none() {
@@ -62,13 +62,13 @@ impl Run {
         }
     }
 
-    pub fn act(&mut self, action: &Action) {
+    pub(super) fn act(&mut self, action: &Action) {
         self.world.act(action).unwrap_or_else(|why| panic!("{action:?}: {why}"));
         self.narratives.note(self.world.now(), action);
     }
 
     /// Makes a move as the page does. Returns the time for which it waited, or `None` if its moment did not come.
-    pub fn make(&mut self, chosen: &Move) -> Option<u64> {
+    pub(super) fn make(&mut self, chosen: &Move) -> Option<u64> {
         for action in &chosen.actions {
             self.act(action);
         }
@@ -97,7 +97,7 @@ impl Run {
     }
 
     /// Views are costly, so one is taken each second only within the window over which a group's lag is judged.
-    pub fn wait(&mut self, ms: u64) {
+    pub(super) fn wait(&mut self, ms: u64) {
         let has_group = self.view.consumers().any(|it| it.group_id.is_some());
         let mut left_ms = ms;
         while left_ms > 1000 {
@@ -112,7 +112,7 @@ impl Run {
         self.sample();
     }
 
-    pub fn evidence(&self) -> Evidence<'_> {
+    pub(super) fn evidence(&self) -> Evidence<'_> {
         Evidence {
             events: &self.events,
             lag: &self.lag,
@@ -121,27 +121,27 @@ impl Run {
         }
     }
 
-    pub fn diagnosis(&self) -> Diagnosis {
+    pub(super) fn diagnosis(&self) -> Diagnosis {
         Diagnosis::of(&self.view, self.evidence(), &self.focus)
     }
 
     /// Returns the status as a lesson shows it.
-    pub fn health(&self) -> Health {
+    pub(super) fn health(&self) -> Health {
         self.health_with(&self.lag)
     }
 
-    pub fn health_with(&self, lag: &[(String, LagStatus)]) -> Health {
+    pub(super) fn health_with(&self, lag: &[(String, LagStatus)]) -> Health {
         Diagnosis::without_harms(&self.view, Evidence { lag, ..self.evidence() }, &self.focus).health
     }
 
     /// Returns the Sandbox's status line.
-    pub fn line(&self) -> String {
+    pub(super) fn line(&self) -> String {
         let health = self.diagnosis().health;
         format!("{}: {}", health.symptom, health.cause)
     }
 
     /// Runs without taking a view.
-    pub fn advance(&mut self, ms: u64) {
+    pub(super) fn advance(&mut self, ms: u64) {
         self.world.run_for(ms);
         for event in self.world.events_since(self.taken) {
             self.narratives.observe(event);
@@ -159,7 +159,7 @@ impl Run {
         self.lag = self.view.groups().into_iter().filter_map(|group| status(group.id)).collect();
     }
 
-    pub fn parse(&self, line: &str) -> Action {
+    pub(super) fn parse(&self, line: &str) -> Action {
         let words: Vec<&str> = line.split(' ').collect();
         if let ["produce", topic, key, value] = words[..] {
             let key = Some(key.into());

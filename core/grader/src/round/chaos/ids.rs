@@ -35,7 +35,7 @@ pub struct Field {
 
 impl Field {
     /// Whether it contains its record's ID.
-    pub fn has_id(&self) -> bool {
+    pub(crate) fn has_id(&self) -> bool {
         ["{id}", "{n}", "{uuid}"].iter().any(|placeholder| self.template.contains(placeholder))
     }
 
@@ -103,7 +103,7 @@ fn uuid_numbers_in(text: &str) -> impl Iterator<Item = u64> {
 
 impl Traffic {
     /// Returns the headers of the input with this index.
-    pub fn headers_of(&self, record: usize, wall_ms: i64) -> Vec<(&str, String)> {
+    pub(crate) fn headers_of(&self, record: usize, wall_ms: i64) -> Vec<(&str, String)> {
         let number = self.first_number + record as u64;
         self.headers.iter().map(|(name, template)| (name.as_str(), fill(template, number, wall_ms))).collect()
     }
@@ -113,7 +113,7 @@ impl Traffic {
     }
 
     /// Returns each input whose ID occurs in any of `parts`, once.
-    pub fn inputs_named_in(&self, parts: &[&[u8]]) -> Vec<usize> {
+    pub(crate) fn inputs_named_in(&self, parts: &[&[u8]]) -> Vec<usize> {
         let max_digits = if self.first_number > 1 { self.first_number.to_string().len() } else { usize::MAX };
         let mut inputs = Vec::new();
         for input in
@@ -144,7 +144,7 @@ impl Traffic {
     }
 
     /// Returns the inputs whose output is `record`.
-    pub fn sources_of(&self, record: &Record) -> Vec<usize> {
+    pub(crate) fn sources_of(&self, record: &Record) -> Vec<usize> {
         if self.identity == Identity::Value {
             return self.inputs_named_by(record);
         }

@@ -66,11 +66,11 @@ fn content(record: &Record) -> u64 {
 }
 
 impl Sends {
-    pub fn new(matched_topics: Vec<String>) -> Self {
+    pub(crate) fn new(matched_topics: Vec<String>) -> Self {
         Self { matched_topics, ..Self::default() }
     }
 
-    pub fn see(&mut self, request: &Request, at_ms: u64, events: usize) {
+    pub(crate) fn see(&mut self, request: &Request, at_ms: u64, events: usize) {
         for write in request.writes() {
             self.seen += write.records.len();
             let topic = &write.partition.0;
@@ -105,11 +105,11 @@ impl Sends {
     }
 
     /// Notes that a log has `records`.
-    pub fn store(&mut self, records: &[Record]) {
+    pub(crate) fn store(&mut self, records: &[Record]) {
         self.found += self.settle(records, |counts| counts.stored += 1);
     }
 
-    pub fn acknowledge(&mut self, write: &Write) {
+    pub(crate) fn acknowledge(&mut self, write: &Write) {
         let batch = write.sequence.and_then(|sequence| self.batches.get_mut(&(write.partition.clone(), sequence)));
         let is_repeated = batch.map(|is_acknowledged| std::mem::replace(is_acknowledged, true));
         if is_repeated != Some(true) {
@@ -138,7 +138,7 @@ impl Sends {
 
     /// Returns the number of failed sends whose content was stored several times. A later send may have been a retry,
     /// or the next record.
-    pub fn ambiguous(&self) -> usize {
+    pub(crate) fn ambiguous(&self) -> usize {
         let open = |content| self.open.get(content).map_or(0, |send| send.copies);
         let repeated = self.counts.iter().filter(|(_, counts)| counts.settled() > 1);
         repeated.map(|(content, counts)| (counts.sent - counts.settled()).saturating_sub(open(content))).sum()

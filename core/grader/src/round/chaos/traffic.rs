@@ -102,7 +102,7 @@ fn digest(topic: &str, record: &Record) -> u64 {
 }
 
 impl Traffic {
-    pub fn new(chaos: &Chaos, wall_ms: i64) -> Self {
+    pub(crate) fn new(chaos: &Chaos, wall_ms: i64) -> Self {
         let mut headers = chaos.headers.clone();
         if let Identity::Header(name) = &chaos.identity {
             headers.push((name.clone(), "{id}".into()));
@@ -119,11 +119,11 @@ impl Traffic {
         }
     }
 
-    pub fn topics(&self) -> SortedSet<String> {
+    pub(crate) fn topics(&self) -> SortedSet<String> {
         self.partitions.keys().map(|(topic, _)| topic.clone()).collect()
     }
 
-    pub fn acknowledge(&mut self, write: &Write, offset: i64, event: Option<usize>, now: u64) {
+    pub(crate) fn acknowledge(&mut self, write: &Write, offset: i64, event: Option<usize>, now: u64) {
         self.worked_at = now;
         self.topics_written.insert(write.partition.0.clone());
         if offset >= 0 {
@@ -138,7 +138,7 @@ impl Traffic {
     }
 
     /// Notes that the program gets no response to `request`. `was_seen` says that the broker has acknowledged it.
-    pub fn lose_response(&mut self, request: &Request, was_seen: bool, events: usize) {
+    pub(crate) fn lose_response(&mut self, request: &Request, was_seen: bool, events: usize) {
         for write in request.writes() {
             let known = self.partitions.entry(write.partition.clone()).or_default();
             let digests: Vec<u64> = write.records.iter().map(|record| digest(&write.partition.0, record)).collect();
@@ -162,7 +162,7 @@ impl Traffic {
         }
     }
 
-    pub fn store(&mut self, partition: &Partition, records: &[Record]) {
+    pub(crate) fn store(&mut self, partition: &Partition, records: &[Record]) {
         self.sends.store(records);
         if self.stored_records < 2 * MAX_TRACKED {
             self.stored_records += records.len();
@@ -171,7 +171,7 @@ impl Traffic {
         }
     }
 
-    pub fn fetch(&mut self, partition: &Partition, offsets: Range<i64>, now: u64) {
+    pub(crate) fn fetch(&mut self, partition: &Partition, offsets: Range<i64>, now: u64) {
         self.first_fetched_at.get_or_insert(now);
         self.fetched_at = now;
         self.has_fetched = true;
@@ -182,7 +182,7 @@ impl Traffic {
         }
     }
 
-    pub fn commit(&mut self, previous: Option<i64>, at: &Place, event: Option<usize>, now: u64) {
+    pub(crate) fn commit(&mut self, previous: Option<i64>, at: &Place, event: Option<usize>, now: u64) {
         self.committed_at = now;
         self.worked_at = now;
         let known = self.partitions.entry(at.partition()).or_default();
@@ -191,12 +191,12 @@ impl Traffic {
         known.commits.push((from..at.offset, event));
     }
 
-    pub fn reset_leaves(&mut self, group: &str) {
+    pub(crate) fn reset_leaves(&mut self, group: &str) {
         self.leaves.retain(|(it, _), _| it != group);
     }
 
     /// Notes that a run left its group. Closing a consumer that had nothing to do is not part of a loop.
-    pub fn leave(&mut self, group: &str, run: usize, event: Option<usize>) {
+    pub(crate) fn leave(&mut self, group: &str, run: usize, event: Option<usize>) {
         let leaves = self.leaves.entry((group.into(), run)).or_default();
         if self.has_fetched {
             self.has_fetched = false;

@@ -33,7 +33,7 @@ const LZ4_BLOCK: usize = (64 << 10) - 2;
 impl Codec {
     pub const ALL: [Self; 5] = [Self::None, Self::Gzip, Self::Snappy, Self::Lz4, Self::Zstd];
 
-    pub fn from_id(id: u8) -> Result<Self, BatchError> {
+    pub(crate) fn from_id(id: u8) -> Result<Self, BatchError> {
         Self::ALL.get(usize::from(id)).copied().ok_or(BatchError::UnknownCodec(id))
     }
 

@@ -27,7 +27,7 @@ pub use self::{
         BatchHeader, HEADER_LEN, LOG_OVERHEAD, MAGIC, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP,
     },
     record::{BorrowedRecord, Record, RecordHeader, Records},
-    retained::{RetainedRecord, emptied, retained, retained_with},
+    retained::{RetainedRecord, emptied, retained},
     stream::{PartialRecord, RecordStream},
 };
 

@@ -19,16 +19,8 @@ pub struct RetainedRecord<'a> {
 
 /// Returns the compacted batch: the original `header` with only the records in `kept`, which must not be empty.
 /// `delete_horizon_ms`, if set, is stored as the time after which the batch's tombstones may be removed (KIP-534).
+/// A batch does not name its level, so it gets the codec's default.
 pub fn retained(
-    header: &BatchHeader,
-    kept: &[RetainedRecord<'_>],
-    delete_horizon_ms: Option<i64>,
-) -> Result<Bytes, BatchError> {
-    retained_with(header, kept, delete_horizon_ms, Codecs::PORTABLE)
-}
-
-/// Does the same as [`retained`] with `codecs`. A batch does not name its level, so it gets the codec's default.
-pub fn retained_with(
     header: &BatchHeader,
     kept: &[RetainedRecord<'_>],
     delete_horizon_ms: Option<i64>,

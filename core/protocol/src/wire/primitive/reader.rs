@@ -102,7 +102,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a signed zigzag varint.
-    pub fn varint(&mut self) -> Result<i32, DecodeError> {
+    pub(crate) fn varint(&mut self) -> Result<i32, DecodeError> {
         self.uvarint().map(|value| (value >> 1) as i32 ^ -((value & 1) as i32))
     }
 
@@ -138,7 +138,7 @@ impl<'a> Reader<'a> {
     /// Reads the length prefix of a string: a varint in flexible versions, and two bytes otherwise. Returns `None` for
     /// a null string.
     #[inline]
-    pub fn string_length(&mut self, format: Format) -> Result<Option<usize>, DecodeError> {
+    pub(crate) fn string_length(&mut self, format: Format) -> Result<Option<usize>, DecodeError> {
         if format.flexible {
             return self.length(format);
         }
@@ -169,7 +169,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Skips a whole section of tagged fields.
-    pub fn skip_tags(&mut self) -> Result<(), DecodeError> {
+    pub(crate) fn skip_tags(&mut self) -> Result<(), DecodeError> {
         for _ in 0..self.uvarint()? {
             let (_, outer) = self.begin_tag()?;
             self.skip_tag();

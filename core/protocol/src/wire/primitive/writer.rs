@@ -29,7 +29,7 @@ impl Writer {
     /// Creates a writer that never fails on data that a version cannot represent. It omits unsupported fields, writes a
     /// forbidden null as empty, and truncates long strings. Responses use it, so that a client cannot crash a node by
     /// choosing an old version.
-    pub fn lenient() -> Self {
+    pub(crate) fn lenient() -> Self {
         Self { lenient: true, ..Self::new() }
     }
 
@@ -106,10 +106,6 @@ impl Writer {
     #[inline]
     pub fn uvarint(&mut self, value: u32) {
         self.base128(u64::from(value));
-    }
-
-    pub fn varint(&mut self, value: i32) {
-        self.uvarint(((value << 1) ^ (value >> 31)) as u32);
     }
 
     pub fn varlong(&mut self, value: i64) {

@@ -63,13 +63,13 @@ impl Query {
 }
 
 impl Consumer {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(super) fn new(config: &NodeConfig) -> Self {
         let channel = BrokerChannel::new(config, "remote-log-metadata-consumer");
         Self { channel, topic_id: Uuid::ZERO, cursors: Vec::new(), next_send: Time::MAX }
     }
 
     /// Sends the requests that are due. Reading starts once the broker `is_unfenced`, when its metadata is current.
-    pub fn transmit(&mut self, ctx: &mut Ctx, image: &MetadataImage, catalog: &mut Catalog, is_unfenced: bool) {
+    pub(crate) fn transmit(&mut self, ctx: &mut Ctx, image: &MetadataImage, catalog: &mut Catalog, is_unfenced: bool) {
         let now = ctx.now.mono;
         if let Some(topic) = image.topic(METADATA_TOPIC).filter(|_| is_unfenced)
             && (topic.id, topic.partitions.len()) != (self.topic_id, self.cursors.len())
@@ -110,7 +110,7 @@ impl Consumer {
     }
 
     /// Handles the responses. Returns whether a partition has finished loading.
-    pub fn receive(&mut self, ctx: &mut Ctx, catalog: &mut Catalog) -> bool {
+    pub(super) fn receive(&mut self, ctx: &mut Ctx, catalog: &mut Catalog) -> bool {
         let mut has_loaded = false;
         for response in self.channel.take_responses() {
             let succeeded = self.apply(ctx, &response, catalog);
@@ -128,7 +128,7 @@ impl Consumer {
         has_loaded
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(super) fn deadline(&self) -> Option<Time> {
         Some(self.channel.deadline().unwrap_or(Time::MAX).min(self.next_send))
     }
 

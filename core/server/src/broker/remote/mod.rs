@@ -41,7 +41,7 @@ pub(super) struct Remote {
 }
 
 impl Remote {
-    pub fn new(config: &NodeConfig) -> Option<Box<Self>> {
+    pub(super) fn new(config: &NodeConfig) -> Option<Box<Self>> {
         config.has_remote_storage().then(|| {
             Box::new(Self {
                 consumer: Consumer::new(config),

@@ -27,12 +27,12 @@ pub(super) struct Producer {
 }
 
 impl Producer {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(super) fn new(config: &NodeConfig) -> Self {
         Self { channel: BrokerChannel::new(config, "remote-log-metadata-producer") }
     }
 
     /// Sends the records that are due, and tells their tasks the outcome. A task repeats a record that has failed.
-    pub fn transmit(&mut self, ctx: &mut Ctx, image: &MetadataImage, manager: &mut RemoteLogManager) {
+    pub(crate) fn transmit(&mut self, ctx: &mut Ctx, image: &MetadataImage, manager: &mut RemoteLogManager) {
         let now = ctx.now.mono;
         let now_ms = ctx.now.wall_ms;
         for record in manager.take_records(ctx) {

@@ -95,7 +95,7 @@ enum Outcome {
 }
 
 impl DeadLetters {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(super) fn new(config: &NodeConfig) -> Self {
         Self {
             channel: BrokerChannel::new(config, "share-dlq"),
             unanswered: 0,
@@ -103,7 +103,7 @@ impl DeadLetters {
         }
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         self.unanswered == 0
     }
 }

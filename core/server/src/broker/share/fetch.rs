@@ -50,7 +50,7 @@ pub(super) struct FetchPlan {
 
 impl FetchPlan {
     /// Whether a single available record ends the wait.
-    pub fn takes_any_record(&self) -> bool {
+    pub(crate) fn takes_any_record(&self) -> bool {
         self.min_bytes <= 1 && self.demand.max_records > 0
     }
 }

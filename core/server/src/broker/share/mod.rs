@@ -54,7 +54,7 @@ pub(super) struct Shares {
 }
 
 impl Shares {
-    pub fn new(config: &Arc<NodeConfig>) -> Self {
+    pub(super) fn new(config: &Arc<NodeConfig>) -> Self {
         Self {
             coordinator: CoordinatorRuntime::new(Arc::clone(config), fastrand::Rng::with_seed(0)),
             persister: Persister::new(config),
@@ -79,14 +79,14 @@ impl Shares {
     }
 
     /// Retries the waiting fetches of a `group` whose configs have changed, or of all groups.
-    pub fn reconfigured(&mut self, group: Option<&str>) {
+    pub(crate) fn reconfigured(&mut self, group: Option<&str>) {
         match group {
             Some(group) => self.pending.wake_group(group, None),
             None => self.pending.wake_all(),
         }
     }
 
-    pub fn views(&self, image: &MetadataImage) -> Vec<SharePartitionView> {
+    pub(super) fn views(&self, image: &MetadataImage) -> Vec<SharePartitionView> {
         if self.is_unused() {
             return Vec::new();
         }

@@ -68,11 +68,11 @@ pub(super) struct EndOffsetQuery {
 }
 
 impl Descriptions {
-    pub fn new(config: &NodeConfig) -> Self {
+    pub(super) fn new(config: &NodeConfig) -> Self {
         Self { channel: BrokerChannel::new(config, "share-lag"), pending: SortedMap::new(), changed: SortedSet::new() }
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         self.pending.is_empty()
     }
 }

@@ -46,7 +46,7 @@ pub(super) struct PendingShare {
 }
 
 impl PendingShare {
-    pub fn new(reply: Reply, session: SessionKey, epoch: i32) -> Self {
+    pub(super) fn new(reply: Reply, session: SessionKey, epoch: i32) -> Self {
         let holder =
             Arc::new(Holder { member: session.1.clone(), client: reply.client_id.clone().unwrap_or_default() });
         Self {
@@ -62,7 +62,7 @@ impl PendingShare {
     }
 
     /// Stops fetching from a partition, and reports `error` for it.
-    pub fn fail_fetch(&mut self, key: PartitionKey, error: &ShareError) {
+    pub(crate) fn fail_fetch(&mut self, key: PartitionKey, error: &ShareError) {
         let Some(plan) = self.fetch.as_mut().filter(|plan| plan.partitions.contains(&key)) else { return };
         plan.partitions.retain(|other| *other != key);
         self.fetched.insert(

@@ -107,7 +107,7 @@ impl Persister {
     }
 
     /// Starts a job, and returns its ID.
-    pub fn submit(&mut self, ctx: &Ctx, purpose: Purpose, group: String, operations: Operations) -> u64 {
+    pub(crate) fn submit(&mut self, ctx: &Ctx, purpose: Purpose, group: String, operations: Operations) -> u64 {
         self.last_job += 1;
         let job = self.last_job;
         let now = ctx.now.mono;

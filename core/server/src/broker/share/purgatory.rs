@@ -46,22 +46,22 @@ impl Turn {
 }
 
 impl SharePurgatory {
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.requests.is_empty()
     }
 
-    pub fn requests(&self) -> impl ExactSizeIterator<Item = &PendingShare> {
+    pub(crate) fn requests(&self) -> impl ExactSizeIterator<Item = &PendingShare> {
         self.requests.values()
     }
 
     /// Stores a request that the next poll must try.
-    pub fn submit(&mut self, request: PendingShare) {
+    pub(super) fn submit(&mut self, request: PendingShare) {
         self.woken.insert(Turn::of(&request));
         self.park(request);
     }
 
     /// Stores a request until something wakes it.
-    pub fn park(&mut self, request: PendingShare) {
+    pub(super) fn park(&mut self, request: PendingShare) {
         let turn = Turn::of(&request);
         if let Some(plan) = &request.fetch {
             let (group, member) = request.session.clone();
@@ -74,7 +74,7 @@ impl SharePurgatory {
         checked_assert!(previous.is_none(), "a connection has one request at a time");
     }
 
-    pub fn remove(&mut self, conn: ConnId) -> Option<PendingShare> {
+    pub(super) fn remove(&mut self, conn: ConnId) -> Option<PendingShare> {
         let request = self.requests.remove(&conn)?;
         let turn = Turn::of(&request);
         self.woken.remove(&turn);
@@ -95,18 +95,18 @@ impl SharePurgatory {
     }
 
     /// Has the request on `conn` tried again. The caller may edit it, apart from its fetch and its session.
-    pub fn wake(&mut self, conn: ConnId) -> Option<&mut PendingShare> {
+    pub(super) fn wake(&mut self, conn: ConnId) -> Option<&mut PendingShare> {
         let request = self.requests.get_mut(&conn)?;
         self.woken.insert(Turn::of(request));
         Some(request)
     }
 
-    pub fn wake_all(&mut self) {
+    pub(crate) fn wake_all(&mut self) {
         self.woken.extend(self.requests.values().map(Turn::of));
     }
 
     /// Wakes the fetches of one `member` of a group, or of all its members.
-    pub fn wake_group(&mut self, group: &str, member: Option<&str>) {
+    pub(crate) fn wake_group(&mut self, group: &str, member: Option<&str>) {
         let Some(fetches) = self.by_group.get(group) else { return };
         for (other, turn) in fetches.by_member.range((member.unwrap_or_default().to_owned(), Turn::FIRST)..) {
             if member.is_some_and(|member| member != other) {
@@ -116,7 +116,7 @@ impl SharePurgatory {
         }
     }
 
-    pub fn wake_expired(&mut self, now: Time) {
+    pub(crate) fn wake_expired(&mut self, now: Time) {
         while let Some(&(_, conn)) = self.deadlines.first().filter(|(at, _)| *at <= now) {
             self.deadlines.pop_first();
             self.wake(conn);
@@ -124,7 +124,7 @@ impl SharePurgatory {
     }
 
     /// Makes the fetches that wait for a share-partition report `error` for it, and wakes them.
-    pub fn fail_fetches(&mut self, group: &str, key: PartitionKey, error: &ShareError) {
+    pub(crate) fn fail_fetches(&mut self, group: &str, key: PartitionKey, error: &ShareError) {
         while let Some(turn) = self.next_waiting(group, key, None) {
             self.by_group.get_mut(group).expect("it was just found").by_partition.remove(&(key, turn));
             self.wake(turn.conn).expect("a listed fetch is pending").fail_fetch(key, error);
@@ -132,21 +132,21 @@ impl SharePurgatory {
     }
 
     /// Returns the first fetch that waits for a share-partition, or the first `after` a turn.
-    pub fn next_waiting(&self, group: &str, key: PartitionKey, after: Option<Turn>) -> Option<Turn> {
+    pub(crate) fn next_waiting(&self, group: &str, key: PartitionKey, after: Option<Turn>) -> Option<Turn> {
         let from = Bound::Excluded((key, after.unwrap_or(Turn::FIRST)));
         let (found, turn) = self.by_group.get(group)?.by_partition.range((from, Bound::Unbounded)).next()?;
         (*found == key).then_some(*turn)
     }
 
     /// Returns the first request that has been woken, or the first `after` a turn.
-    pub fn next_woken(&self, after: Option<Turn>) -> Option<Turn> {
+    pub(crate) fn next_woken(&self, after: Option<Turn>) -> Option<Turn> {
         match after {
             None => self.woken.first().copied(),
             Some(after) => self.woken.range((Bound::Excluded(after), Bound::Unbounded)).next().copied(),
         }
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(super) fn deadline(&self) -> Option<Time> {
         self.deadlines.first().map(|(at, _)| *at)
     }
 }

@@ -49,26 +49,26 @@ impl Slot {
 }
 
 impl Slots {
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.by_group.is_empty()
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (&str, PartitionKey, &Slot)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&str, PartitionKey, &Slot)> {
         self.by_group
             .iter()
             .flat_map(|(group, slots)| slots.iter().map(move |(key, slot)| (group.as_str(), *key, slot)))
     }
 
-    pub fn of_group(&self, group: &str) -> impl Iterator<Item = (&PartitionKey, &Slot)> {
+    pub(super) fn of_group(&self, group: &str) -> impl Iterator<Item = (&PartitionKey, &Slot)> {
         self.by_group.get(group).into_iter().flatten()
     }
 
-    pub fn get(&self, group: &str, key: PartitionKey) -> Option<&Slot> {
+    pub(super) fn get(&self, group: &str, key: PartitionKey) -> Option<&Slot> {
         self.by_group.get(group)?.get(&key)
     }
 
     /// Returns a share-partition for a change, and makes it active.
-    pub fn get_mut(&mut self, group: &str, key: PartitionKey) -> Option<&mut Slot> {
+    pub(super) fn get_mut(&mut self, group: &str, key: PartitionKey) -> Option<&mut Slot> {
         let slot = self.by_group.get_mut(group)?.get_mut(&key)?;
         let share = ShareKey { group: group.to_owned(), partition: key };
         let was_inactive = self.active.insert(share.clone());
@@ -81,13 +81,13 @@ impl Slots {
     }
 
     /// Adds a share-partition whose state the persister's `job` reads. The caller must watch its replica.
-    pub fn insert(&mut self, group: &str, key: PartitionKey, leader_epoch: i32, job: u64) {
+    pub(super) fn insert(&mut self, group: &str, key: PartitionKey, leader_epoch: i32, job: u64) {
         let slot = Slot { leader_epoch, job, load: job, loaded: None, dead_letters: None };
         self.by_group.entry(group.to_owned()).or_default().insert(key, slot);
         self.by_replica.entry(key).or_default().insert(group.to_owned());
     }
 
-    pub fn remove(&mut self, group: &str, key: PartitionKey) -> Option<Slot> {
+    pub(super) fn remove(&mut self, group: &str, key: PartitionKey) -> Option<Slot> {
         // This also cancels the timer.
         self.get_mut(group, key)?;
 
@@ -100,7 +100,7 @@ impl Slots {
         self.by_group.get_mut(group)?.remove(&key)
     }
 
-    pub fn remove_group(&mut self, group: &str) {
+    pub(crate) fn remove_group(&mut self, group: &str) {
         let keys: Vec<PartitionKey> = self.of_group(group).map(|(key, _)| *key).collect();
         for key in keys {
             self.remove(group, key);
@@ -108,17 +108,17 @@ impl Slots {
         self.by_group.remove(group);
     }
 
-    pub fn has_active(&self) -> bool {
+    pub(crate) fn has_active(&self) -> bool {
         !self.active.is_empty()
     }
 
     /// Returns the keys of the active share-partitions, including those that have been removed.
-    pub fn active(&self) -> impl Iterator<Item = &ShareKey> {
+    pub(super) fn active(&self) -> impl Iterator<Item = &ShareKey> {
         self.active.iter()
     }
 
     /// Visits the active share-partitions in order. `visit` must not change which records are available.
-    pub fn visit_active(&mut self, mut visit: impl FnMut(&ShareKey, &mut Slot)) {
+    pub(crate) fn visit_active(&mut self, mut visit: impl FnMut(&ShareKey, &mut Slot)) {
         for share in &self.active {
             if let Some(slot) = self.by_group.get_mut(&share.group).and_then(|slots| slots.get_mut(&share.partition)) {
                 visit(share, slot);
@@ -126,7 +126,7 @@ impl Slots {
         }
     }
 
-    pub fn activate_due(&mut self, now: Time) {
+    pub(crate) fn activate_due(&mut self, now: Time) {
         while self.timers.first().is_some_and(|(at, _)| *at <= now) {
             let (_, share) = self.timers.pop_first().expect("it was just found");
             self.active.insert(share);
@@ -134,7 +134,7 @@ impl Slots {
     }
 
     /// Leaves the active share-partitions to their timers. Their writes and dead letters must have been started.
-    pub fn deactivate(&mut self) {
+    pub(crate) fn deactivate(&mut self) {
         while let Some(share) = self.active.pop_first() {
             if let Some(at) = self.get(&share.group, share.partition).and_then(Slot::deadline) {
                 self.timers.insert((at, share));
@@ -142,19 +142,19 @@ impl Slots {
         }
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(super) fn deadline(&self) -> Option<Time> {
         let active = self.active().filter_map(|share| self.get(&share.group, share.partition)?.deadline());
         active.chain(self.timers.first().map(|(at, _)| *at)).min()
     }
 
     /// Returns the share-partitions whose state or replica may have changed since the last call.
-    pub fn take_changed(&mut self, replicas: &mut ReplicaManager) -> SortedSet<ShareKey> {
+    pub(crate) fn take_changed(&mut self, replicas: &mut ReplicaManager) -> SortedSet<ShareKey> {
         self.note_replica_changes(replicas);
         std::mem::take(&mut self.changed)
     }
 
     /// Returns the share-partitions whose replica may have changed since the last call.
-    pub fn take_unchecked(&mut self, replicas: &mut ReplicaManager) -> SortedSet<ShareKey> {
+    pub(crate) fn take_unchecked(&mut self, replicas: &mut ReplicaManager) -> SortedSet<ShareKey> {
         self.note_replica_changes(replicas);
         let mut shares = SortedSet::new();
         while let Some(partition) = self.unchecked.pop_first() {

@@ -63,14 +63,14 @@ pub(super) fn config() -> NodeConfig {
 
 impl Bench {
     /// Starts a test cluster with one controller and no brokers, and runs it until the controller is active.
-    pub fn new(config: NodeConfig) -> Self {
+    pub(super) fn new(config: NodeConfig) -> Self {
         let mut bench = Self::started(config);
         bench.until(|bench| bench.controller.active.is_some());
         bench.wait_ms(100);
         bench
     }
 
-    pub fn started(config: NodeConfig) -> Self {
+    pub(super) fn started(config: NodeConfig) -> Self {
         let mut disk = MemDisk::new();
         node::format(&mut disk, &config).unwrap();
         let mut out = Outbox::new(config.node_id, 1, true);
@@ -96,7 +96,7 @@ impl Bench {
     }
 
     /// Crashes the controller's process, starts a new controller on the same disk, and runs it until it is active.
-    pub fn restart(&mut self) {
+    pub(super) fn restart(&mut self) {
         self.disk.process_crash();
         let config = (*self.controller.config).clone();
         let now = self.clock();
@@ -110,7 +110,7 @@ impl Bench {
         Now { mono: self.now, wall_ms: self.now.as_ms() as i64 }
     }
 
-    pub fn handle(&mut self, input: Input) {
+    pub(super) fn handle(&mut self, input: Input) {
         self.out.begin(None);
         let now = self.clock();
         self.controller.handle(&mut Ctx { now, disk: &mut self.disk, out: &mut self.out }, input);
@@ -142,7 +142,7 @@ impl Bench {
         }
     }
 
-    pub fn release_syncs(&mut self) {
+    pub(crate) fn release_syncs(&mut self) {
         for (token, target) in std::mem::take(&mut self.held) {
             let result = self.disk.sync(&target);
             self.handle(Input::Synced { token, result });
@@ -150,7 +150,7 @@ impl Bench {
     }
 
     /// Advances time, waking the controller at each of its deadlines.
-    pub fn wait_ms(&mut self, ms: u64) {
+    pub(super) fn wait_ms(&mut self, ms: u64) {
         let end = self.now.plus_ms(ms);
         for _ in 0..ms + 1000 {
             if !self.step(end) {
@@ -172,7 +172,7 @@ impl Bench {
         }
     }
 
-    pub fn until(&mut self, done: impl Fn(&Self) -> bool) {
+    pub(super) fn until(&mut self, done: impl Fn(&Self) -> bool) {
         for _ in 0..1000 {
             if done(self) {
                 return;
@@ -182,7 +182,7 @@ impl Bench {
         panic!("it did not come to that in 1000 steps");
     }
 
-    pub fn connect(&mut self) -> ConnId {
+    pub(super) fn connect(&mut self) -> ConnId {
         self.next_conn += 1;
         let conn = ConnId(self.next_conn);
         let (peer, principal) = ("test".into(), "User:test".into());
@@ -190,18 +190,18 @@ impl Bench {
         conn
     }
 
-    pub fn send<R: Request>(&mut self, conn: ConnId, version: i16, request: &R) {
+    pub(super) fn send<R: Request>(&mut self, conn: ConnId, version: i16, request: &R) {
         let bytes = Records::Parts(request_parts(version, 7, "test", request)).bytes();
         self.handle(Input::Frame { conn, bytes, cause: None });
     }
 
     /// Sends a request at its latest version and returns the response.
-    pub fn call<R: Request>(&mut self, request: &R) -> R::Response {
+    pub(super) fn call<R: Request>(&mut self, request: &R) -> R::Response {
         let version = *R::versions().end();
         self.call_version(version, request)
     }
 
-    pub fn call_version<R: Request>(&mut self, version: i16, request: &R) -> R::Response {
+    pub(super) fn call_version<R: Request>(&mut self, version: i16, request: &R) -> R::Response {
         let conn = self.connect();
         self.send(conn, version, request);
         let (to, frame) = self.sent.pop_front().expect("it was answered");
@@ -213,13 +213,13 @@ impl Bench {
         response
     }
 
-    pub fn register(&mut self, request: &BrokerRegistrationRequest) -> BrokerRegistrationResponse {
+    pub(super) fn register(&mut self, request: &BrokerRegistrationRequest) -> BrokerRegistrationResponse {
         self.call(request)
     }
 
     /// Registers each of `brokers` with the controller, and sends a heartbeat that reports the broker as caught up, so
     /// that the controller unfences it.
-    pub fn join(&mut self, brokers: &[i32]) {
+    pub(super) fn join(&mut self, brokers: &[i32]) {
         for &broker in brokers {
             let epoch = self.register(&registration(broker, 1)).broker_epoch;
             let request = heartbeat(broker, epoch, epoch);

@@ -34,7 +34,7 @@ pub(super) struct Response {
 }
 
 impl Counters {
-    pub fn add(&mut self, env: &mut Env<Self>, who: &str, name: &str, by: i64) {
+    pub(super) fn add(&mut self, env: &mut Env<Self>, who: &str, name: &str, by: i64) {
         let value = self.values.get(name).copied().unwrap_or(0) + by;
         env.append(
             vec![CounterRecord { name: name.into(), value: Some(value) }],
@@ -43,7 +43,7 @@ impl Counters {
     }
 
     /// Reads a counter. Appends no records, but responds only once earlier writes are committed.
-    pub fn read(&mut self, env: &mut Env<Self>, who: &str, name: &str) {
+    pub(super) fn read(&mut self, env: &mut Env<Self>, who: &str, name: &str) {
         let text = self.values.get(name).map_or("none".into(), |value| format!("{name}={value}"));
         env.append(Vec::new(), response(env, who, text));
     }

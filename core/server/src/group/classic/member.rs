@@ -33,17 +33,17 @@ pub struct Member {
 }
 
 impl Member {
-    pub fn is_static(&self) -> bool {
+    pub(crate) fn is_static(&self) -> bool {
         self.instance_id.is_some()
     }
 
-    pub fn is_awaiting_join(&self) -> bool {
+    pub(crate) fn is_awaiting_join(&self) -> bool {
         self.awaiting_join.is_some() || self.joined_in_vain
     }
 
     /// Whether the member counts as alive without sending heartbeats. This holds while it waits for a JoinGroup or
     /// SyncGroup response, unless it is joining for the first time.
-    pub fn has_satisfied_heartbeat(&self) -> bool {
+    pub(crate) fn has_satisfied_heartbeat(&self) -> bool {
         !self.is_new && (self.is_awaiting_join() || self.awaiting_sync.is_some())
     }
 
@@ -92,7 +92,7 @@ impl Member {
         }
     }
 
-    pub fn from_record(record: &MemberMetadata, protocol: &str) -> Self {
+    pub(crate) fn from_record(record: &MemberMetadata, protocol: &str) -> Self {
         // Version 0 of the record has no rebalance timeout.
         let rebalance_timeout_ms =
             if record.rebalance_timeout == -1 { record.session_timeout } else { record.rebalance_timeout };

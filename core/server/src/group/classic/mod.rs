@@ -34,7 +34,7 @@ use super::counts::{Counts, Update};
 
 /// The protocol type of consumer groups. It is the only protocol type for which the coordinator parses the members'
 /// metadata, to learn their subscriptions.
-pub const CONSUMER: &str = "consumer";
+pub(crate) const CONSUMER: &str = "consumer";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
@@ -158,10 +158,6 @@ impl ClassicGroup {
 
     pub fn protocol(&self) -> Option<&str> {
         self.protocol.as_deref()
-    }
-
-    pub fn protocol_type(&self) -> Option<&str> {
-        self.protocol_type.as_deref()
     }
 
     pub fn members(&self) -> impl Iterator<Item = &Member> {
@@ -391,7 +387,7 @@ impl ClassicGroup {
         self.members.values().map(|m| (m.id.clone(), m.assignment.clone())).collect()
     }
 
-    pub fn listed(&self) -> ListedGroup {
+    pub(crate) fn listed(&self) -> ListedGroup {
         ListedGroup {
             group_id: self.id.clone(),
             protocol_type: self.protocol_type.clone().unwrap_or_default(),

@@ -24,38 +24,38 @@ pub(super) struct Draft<'g> {
 }
 
 impl<'g> Draft<'g> {
-    pub fn of(group: &'g mut ModernGroup) -> Self {
+    pub(super) fn of(group: &'g mut ModernGroup) -> Self {
         Self { group: Tentative::of(group), records: Vec::new() }
     }
 
     /// Starts a new group, after the `records` that delete its predecessor.
-    pub fn creating(group: ModernGroup, records: Vec<GroupRecord>) -> Self {
+    pub(crate) fn creating(group: ModernGroup, records: Vec<GroupRecord>) -> Self {
         Self { group: Tentative::New(Box::new(group)), records }
     }
 
     /// Restores the group, and returns the records that will change it.
-    pub fn into_records(self) -> Vec<GroupRecord> {
+    pub(crate) fn into_records(self) -> Vec<GroupRecord> {
         self.records
     }
 
-    pub fn write(&mut self, change: Change) {
+    pub(super) fn write(&mut self, change: Change) {
         self.group.apply(&change);
         self.records.push(self.group.record(change));
     }
 
     /// Traces `event` once the log has accepted the last record.
-    pub fn note(&mut self, event: impl Into<EventKind>) {
+    pub(super) fn note(&mut self, event: impl Into<EventKind>) {
         let Some(GroupRecord::Modern(record)) = self.records.last_mut() else { panic!("an event follows a write") };
         record.events.push(event.into());
     }
 
     /// Returns a copy of the member's subscription, or an empty one for a new member.
-    pub fn subscription(&self, member_id: &str) -> Subscription {
+    pub(super) fn subscription(&self, member_id: &str) -> Subscription {
         self.group.members.get(member_id).map(|member| member.subscription.clone()).unwrap_or_default()
     }
 
     /// Stores a new or changed subscription. Returns why the group epoch must be bumped, if the topic names changed.
-    pub fn subscribe(&mut self, member_id: &str, subscription: Subscription) -> Option<&'static str> {
+    pub(super) fn subscribe(&mut self, member_id: &str, subscription: Subscription) -> Option<&'static str> {
         let old = self.group.members.get(member_id).map(|member| &member.subscription);
         if old == Some(&subscription) {
             return None;
@@ -74,7 +74,7 @@ impl<'g> Draft<'g> {
     }
 
     /// Bumps the group epoch for the reason `why`, or else if a subscribed topic has changed. Returns whether it did.
-    pub fn update_epoch(&mut self, env: &Env, why: Option<&str>) -> bool {
+    pub(crate) fn update_epoch(&mut self, env: &Env, why: Option<&str>) -> bool {
         if why.is_none() && self.group.is_verified(env) {
             return false;
         }
@@ -89,7 +89,7 @@ impl<'g> Draft<'g> {
     }
 
     /// Computes a new target assignment of partitions, if one is due (`TargetAssignmentBuilder`).
-    pub fn update_target(&mut self, env: &Env) {
+    pub(crate) fn update_target(&mut self, env: &Env) {
         let group = &*self.group;
         if group.assignment_epoch >= group.epoch || group.is_in_assignment_interval(env) {
             return;
@@ -108,7 +108,7 @@ impl<'g> Draft<'g> {
     }
 
     /// Stores the target assignment for the group epoch. `targets` is in the order of the members.
-    pub fn set_targets(&mut self, env: &Env, targets: Vec<Units>) {
+    pub(crate) fn set_targets(&mut self, env: &Env, targets: Vec<Units>) {
         let group = &*self.group;
         let changed = group.members.keys().zip(targets).filter(|(id, target)| group.targets.get(*id) != Some(target));
         let changes: Vec<Change> = changed.map(|(id, target)| Change::Target(id.clone(), Some(target))).collect();
@@ -121,7 +121,7 @@ impl<'g> Draft<'g> {
     }
 
     /// Stores a member's next assignment, if it differs from the current one. Returns whether it did.
-    pub fn set_current(&mut self, env: &Env, member_id: &str, next: CurrentAssignment) -> bool {
+    pub(super) fn set_current(&mut self, env: &Env, member_id: &str, next: CurrentAssignment) -> bool {
         let member = &self.group.members[member_id];
         if member.current == next {
             return false;
@@ -152,7 +152,7 @@ impl<'g> Draft<'g> {
     }
 
     /// Stores a member's next assignment. If it must revoke units, it has its rebalance timeout to do so.
-    pub fn advance(&mut self, env: &mut Env, member_id: &str, next: CurrentAssignment) {
+    pub(super) fn advance(&mut self, env: &mut Env, member_id: &str, next: CurrentAssignment) {
         let must_revoke = next.state == MemberState::Unrevoked;
         if self.set_current(env, member_id, next) && must_revoke {
             let member = &self.group.members[member_id];
@@ -163,14 +163,14 @@ impl<'g> Draft<'g> {
         }
     }
 
-    pub fn remove_member(&mut self, member_id: &str) {
+    pub(crate) fn remove_member(&mut self, member_id: &str) {
         self.write(Change::Current(member_id.to_owned(), None));
         self.write(Change::Target(member_id.to_owned(), None));
         self.write(Change::Member(member_id.to_owned(), None));
     }
 
     /// Removes members, which frees their partitions at once. If only classic members remain, converts the group.
-    pub fn fence(&mut self, env: &Env, member_ids: &SortedSet<String>, why: &str) {
+    pub(crate) fn fence(&mut self, env: &Env, member_ids: &SortedSet<String>, why: &str) {
         if member_ids.is_empty() {
             return;
         }

@@ -27,7 +27,7 @@ pub(super) struct Index {
 }
 
 impl Index {
-    pub fn of(group: &ModernGroup) -> Self {
+    pub(super) fn of(group: &ModernGroup) -> Self {
         let mut index = Self::default();
         for (id, member) in &group.members {
             index.update_subscription(id, &member.subscription, Update::Add);
@@ -39,17 +39,17 @@ impl Index {
         index
     }
 
-    pub fn member_id(&self, instance_id: &str) -> Option<&str> {
+    pub(crate) fn member_id(&self, instance_id: &str) -> Option<&str> {
         let (found, id) = self.instances.range((instance_id.to_owned(), String::new())..).next()?;
         (found == instance_id).then_some(id)
     }
 
-    pub fn owners(&self, unit: &Unit) -> impl Iterator<Item = &str> {
+    pub(crate) fn owners(&self, unit: &Unit) -> impl Iterator<Item = &str> {
         let from = self.owners.range((unit.clone(), String::new())..);
         from.take_while(move |(found, _)| found == unit).map(|(_, id)| id.as_str())
     }
 
-    pub fn update_subscription(&mut self, id: &str, subscription: &Subscription, update: Update) {
+    pub(crate) fn update_subscription(&mut self, id: &str, subscription: &Subscription, update: Update) {
         for topic in &subscription.topics {
             self.topics.update(topic, update);
         }
@@ -81,7 +81,12 @@ impl Index {
     }
 
     /// `old` is `None` for a new member, and `new` for one that is removed.
-    pub fn replace_assignment(&mut self, id: &str, old: Option<&CurrentAssignment>, new: Option<&CurrentAssignment>) {
+    pub(crate) fn replace_assignment(
+        &mut self,
+        id: &str,
+        old: Option<&CurrentAssignment>,
+        new: Option<&CurrentAssignment>,
+    ) {
         for (assignment, other, update) in [(old, new, Update::Remove), (new, old, Update::Add)] {
             let Some(assignment) = assignment else { continue };
             if assignment.state == MemberState::Stable {

@@ -17,11 +17,11 @@ pub(super) enum Tentative<'g> {
 }
 
 impl<'g> Tentative<'g> {
-    pub fn of(group: &'g mut ModernGroup) -> Self {
+    pub(super) fn of(group: &'g mut ModernGroup) -> Self {
         Self::Existing { verified_at: group.transient.verified_at, group, undo: Vec::new() }
     }
 
-    pub fn apply(&mut self, change: &Change) {
+    pub(super) fn apply(&mut self, change: &Change) {
         match self {
             Self::New(group) => group.apply(change),
             Self::Existing { group, undo, .. } => {

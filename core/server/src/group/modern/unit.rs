@@ -26,7 +26,7 @@ pub(super) enum Role {
 }
 
 impl Role {
-    pub const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
+    pub(super) const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
 }
 
 pub(super) type Units = SortedSet<Unit>;
@@ -35,21 +35,21 @@ pub(super) type Units = SortedSet<Unit>;
 pub(super) type Owned = SortedMap<Unit, i32>;
 
 impl Unit {
-    pub fn partition(&self) -> Option<&PartitionKey> {
+    pub(super) fn partition(&self) -> Option<&PartitionKey> {
         if let Self::Partition(key) = self { Some(key) } else { None }
     }
 
-    pub fn task(&self) -> Option<(Role, &TaskId)> {
+    pub(super) fn task(&self) -> Option<(Role, &TaskId)> {
         if let Self::Task(role, task) = self { Some((*role, task)) } else { None }
     }
 
     /// Returns the same task in another role.
-    pub fn in_role(&self, role: Role) -> Self {
+    pub(crate) fn in_role(&self, role: Role) -> Self {
         self.task().map_or_else(|| self.clone(), |(_, task)| Self::Task(role, task.clone()))
     }
 
     /// Whether this is a partition of one of `topics`.
-    pub fn is_in(&self, topics: &SortedSet<Uuid>) -> bool {
+    pub(super) fn is_in(&self, topics: &SortedSet<Uuid>) -> bool {
         self.partition().is_some_and(|key| topics.contains(&key.topic_id))
     }
 }

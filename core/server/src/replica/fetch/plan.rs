@@ -68,7 +68,7 @@ pub struct PlannedPartition {
 impl PlannedPartition {
     /// Whether the partition was rejected up front, because its topic or partition is unknown or the client is not
     /// authorized to read it (`KafkaApis.handleFetchRequest`).
-    pub fn is_erroneous(&self) -> bool {
+    pub(crate) fn is_erroneous(&self) -> bool {
         use ErrorCode::{TopicAuthorizationFailed, UnknownTopicId, UnknownTopicOrPartition};
         matches!(self.key, Err(UnknownTopicId | UnknownTopicOrPartition | TopicAuthorizationFailed))
     }

@@ -26,7 +26,7 @@ use crate::metadata::image::MetadataImage;
 const RECONNECT_BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
-pub struct Fetcher {
+pub(crate) struct Fetcher {
     leader: NodeId,
     pub network: NetworkClient<FetcherRequest>,
     /// The earliest time at which this fetcher may send its next request to the leader, after an error that affected
@@ -271,7 +271,7 @@ impl ReplicaManager {
 
     /// Stops replicating from all leaders, by closing every replica fetcher's connection and dropping the fetchers.
     /// Called at shutdown.
-    pub fn stop_following(&mut self, ctx: &mut Ctx) {
+    pub(crate) fn stop_following(&mut self, ctx: &mut Ctx) {
         for (leader, mut fetcher) in std::mem::take(&mut self.fetchers) {
             fetcher.network.close(ctx, leader);
         }
@@ -287,7 +287,7 @@ impl ReplicaManager {
     }
 
     /// Handles an event on a fetcher's connection. Returns whether the connection belongs to a fetcher.
-    pub fn handle_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) -> bool {
+    pub(crate) fn handle_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) -> bool {
         let Some((&leader, fetcher)) = self.fetchers.iter_mut().find(|(_, f)| f.network.owns(conn)) else {
             return false;
         };
@@ -319,7 +319,7 @@ impl ReplicaManager {
 
     /// Handles a change in the registration of broker `id`, whose address may be new. If the fetcher for that broker is
     /// disconnected, it reconnects without waiting for its backoff.
-    pub fn broker_changed(&mut self, ctx: &mut Ctx, id: NodeId) {
+    pub(crate) fn broker_changed(&mut self, ctx: &mut Ctx, id: NodeId) {
         if let Some(fetcher) = self.fetchers.get_mut(&id)
             && !fetcher.network.is_connected(id)
         {
@@ -330,7 +330,7 @@ impl ReplicaManager {
 
     /// Runs every replica fetcher: connects it to its leader if needed, and sends its next request if it is ready. Does
     /// nothing while this broker's disk is full.
-    pub fn drive_fetchers(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub(crate) fn drive_fetchers(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         // Stop fetching while the disk is full. Otherwise this follower would rejoin the ISR of idle partitions, and
         // could be elected their leader.
         if self.full_disk.is_some() {

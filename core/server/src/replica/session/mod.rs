@@ -38,7 +38,7 @@ const BY_ID_SINCE: i16 = 13;
 /// Whether Apache Kafka would accept `session_id`. Kafka gives each shard of its session cache a range of ids, and
 /// rejects ids outside them, such as `i32::MAX` (`FetchSessionCache.getCacheShard`). Kafka Lab has no shards, but
 /// rejects the same ids.
-pub fn has_shard(session_id: i32) -> bool {
+pub(crate) fn has_shard(session_id: i32) -> bool {
     const SHARDS: i32 = 8;
     const RANGE: i32 = i32::MAX / SHARDS;
     (0..SHARDS).contains(&(session_id / RANGE))
@@ -85,7 +85,7 @@ pub struct Sessions {
 /// A report to the leader that `follower` was still caught up on partition `key` at the time `until`. A fetch session
 /// skips idle partitions, so their last caught-up time would otherwise stop advancing.
 #[derive(Clone, Copy, Debug)]
-pub struct CaughtUp {
+pub(crate) struct CaughtUp {
     pub key: PartitionKey,
     pub follower: NodeId,
     pub until: Time,
@@ -105,7 +105,7 @@ impl Sessions {
     /// Creates, updates or closes the fetch session of `request` (Kafka: `FetchManager.newContext`). Returns the
     /// session to report in the response, and the partitions to read. An incremental fetch skips unchanged partitions
     /// that the fetcher has already read to the end.
-    pub fn new_context(
+    pub(crate) fn new_context(
         &mut self,
         request: FetchRequest,
         asker: Requester,
@@ -186,7 +186,7 @@ impl Sessions {
     ///
     /// Also saves the offsets from the response entry `data` in the session, to detect changes next time. `bytes` is
     /// the size of the entry's records.
-    pub fn must_respond(
+    pub(crate) fn must_respond(
         &mut self,
         context: &SessionContext,
         planned: &PlannedPartition,
@@ -199,7 +199,7 @@ impl Sessions {
 
     /// Marks a partition as idle in a fetch session, because the fetcher has caught up on it. Later fetches in the
     /// session skip the partition until [`Self::wake`] is called for it.
-    pub fn mark_idle(&mut self, context: &SessionContext, planned: &PlannedPartition) {
+    pub(crate) fn mark_idle(&mut self, context: &SessionContext, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&context.id), planned.key)
             && session.mark_idle(planned, key)
         {
@@ -232,7 +232,7 @@ impl Sessions {
 
     /// Removes and returns pending updates to the times at which followers were last caught up. They are for idle
     /// partitions, which fetches skip. The caller applies them to the leader's record of each follower.
-    pub fn take_caught_up(&mut self) -> Vec<CaughtUp> {
+    pub(crate) fn take_caught_up(&mut self) -> Vec<CaughtUp> {
         std::mem::take(&mut self.level)
     }
 
@@ -249,13 +249,13 @@ impl Sessions {
     }
 
     /// Returns the partitions that fetch session `id` skips because its fetcher is up to date on them.
-    pub fn idle_partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
+    pub(crate) fn idle_partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
     /// Whether the fetch session `context` last sent the same high watermark and log start offset as in `data` for the
     /// partition `planned`.
-    pub fn was_sent(&self, context: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
+    pub(crate) fn was_sent(&self, context: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&context.id).is_some_and(|session| session.was_sent(planned, data))
     }
 

@@ -155,10 +155,6 @@ impl Losses {
         }
     }
 
-    pub(super) fn allow_any_election(&mut self) {
-        self.requested.extend(self.decided.keys());
-    }
-
     /// Detects new unclean elections in the metadata of `controller`, and records them so that the other checkers
     /// tolerate the records that those elections lose.
     ///

@@ -86,7 +86,7 @@ use crate::program::Process;
 /// All of the simulator's invariant checkers, with the history that each has observed. Cloning a simulation clones this
 /// history too.
 #[derive(Clone, Debug, Default)]
-pub struct Checks {
+pub(crate) struct Checks {
     quorum: quorum::Quorum,
     durability: durability::Durability,
     voter_sets: voter_sets::VoterSets,
@@ -216,7 +216,7 @@ impl PartitionFingerprint {
 impl Checks {
     /// Checks the quorum and metadata invariants on controller `id` after it has handled an input, and adds any
     /// violations to `found`.
-    pub fn controller(&mut self, id: NodeId, controller: &Controller, disk: &MemDisk, found: &mut Findings) {
+    pub(crate) fn controller(&mut self, id: NodeId, controller: &Controller, disk: &MemDisk, found: &mut Findings) {
         let raft = controller.raft();
         let mut looks = Fold::default();
         looks.word(raft.epoch() as u64 * 2 + u64::from(raft.is_leader()));
@@ -248,14 +248,14 @@ impl Checks {
 
     /// Returns the metadata log's high watermark, if `controller` leads the quorum and that offset has not been checked
     /// yet. Pass it to `quorum_disks`, which checks that a majority of voters have the log on disk up to there.
-    pub fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
+    pub(crate) fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
         let raft = controller.raft();
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
     }
 
     /// Checks that a majority of `voters` have synced the metadata log to disk up to the committed `offset`. Adds any
     /// violation to `found`.
-    pub fn quorum_disks<'a>(
+    pub(crate) fn quorum_disks<'a>(
         &mut self,
         offset: i64,
         voters: impl Iterator<Item = (NodeId, &'a MemDisk)>,
@@ -266,7 +266,7 @@ impl Checks {
 
     /// Checks the metadata, partition and group invariants on broker `id` after it has handled an input, and adds any
     /// violations to `found`.
-    pub fn broker(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, now: Now, found: &mut Findings) {
+    pub(crate) fn broker(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, now: Now, found: &mut Findings) {
         self.sessions.check(id, broker, now.mono, found);
         let raft = broker.raft();
         let mut looks = Fold::default();
@@ -402,7 +402,7 @@ impl Checks {
 
     /// Tells the checkers that the process of node `id` has exited, so that they discard what they tracked about its
     /// in-memory state.
-    pub fn ended(&mut self, id: NodeId, now: Now) {
+    pub(crate) fn ended(&mut self, id: NodeId, now: Now) {
         self.restarts.insert(id, now.wall_ms);
         self.looked.remove(&id);
         self.looked_at_quorum.remove(&id);
@@ -432,7 +432,7 @@ impl Checks {
 
     /// Checks producer `id` after it has handled an input, and adds any violations to `found`. `delivered` holds the
     /// delivery reports that the input produced.
-    pub fn producer(
+    pub(crate) fn producer(
         &mut self,
         id: NodeId,
         producer: &Producer,
@@ -467,7 +467,7 @@ impl Checks {
     /// leaders can be checked too. Violations go into `found`.
     ///
     /// Does nothing unless `acks_all` is set and `delivery` reports success with a known offset.
-    pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
+    pub(crate) fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
         // -1 marks a duplicate whose original offset the broker no longer knows.
         let delivered = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
         let Some(base_offset) = delivered else { return };
@@ -478,13 +478,13 @@ impl Checks {
     }
 
     /// Whether consumer `id` has restarted and rejoined its group, and the group has not rebalanced since it rejoined.
-    pub fn has_just_returned(&self, id: NodeId) -> bool {
+    pub(crate) fn has_just_returned(&self, id: NodeId) -> bool {
         self.groups.has_just_returned(id)
     }
 
     /// Checks consumer `id` after it has handled an input, and adds any violations to `found`. A partition must have at
     /// most one owner per group generation, and only the newest generation may commit offsets.
-    pub fn consumer(&mut self, id: NodeId, consumer: &Consumer, found: &mut Findings) {
+    pub(crate) fn consumer(&mut self, id: NodeId, consumer: &Consumer, found: &mut Findings) {
         if self.consumer_groups.covers(consumer) {
             self.consumer_groups.consumer(id, consumer, &self.losses, &self.rewinds, found);
         } else {
@@ -497,7 +497,7 @@ impl Checks {
 
     /// Checks a `record` that consumer `id` has read, for example that the consumer skipped no records before it, and
     /// adds any violations to `found`.
-    pub fn read(&mut self, id: NodeId, consumer: &Consumer, record: &FetchedRecord, found: &mut Findings) {
+    pub(crate) fn read(&mut self, id: NodeId, consumer: &Consumer, record: &FetchedRecord, found: &mut Findings) {
         // The fetch response was in flight when the record was lost.
         let key = self.committed.key_of(&record.partition);
         let is_lost = key.is_some_and(|key| self.losses.covers(key, record.leader_epoch, record.offset));
@@ -519,7 +519,7 @@ impl Checks {
 
     /// Tells the checkers that server `id` received the request `frame` on connection `conn`, so that they can later
     /// check its response.
-    pub fn on_request(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
+    pub(crate) fn on_request(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
         self.responses.on_request((id, process), conn, frame, now, &mut self.sessions);
         if let Process::Controller(controller) = process {
             self.losses.request(controller, frame);
@@ -536,7 +536,7 @@ impl Checks {
 
     /// Checks that a response is consistent with its request and with the server's state, and adds any violations to
     /// `found`. `frame` is the response that server `id` sends on connection `conn`.
-    pub fn on_response(
+    pub(crate) fn on_response(
         &mut self,
         (id, process, disk): (NodeId, &Process, &MemDisk),
         conn: ConnId,
@@ -556,7 +556,7 @@ impl Checks {
 
     /// Tells the checkers that connection `conn` of server `id` has closed, so that they no longer expect responses to
     /// its pending requests.
-    pub fn closed(&mut self, id: NodeId, conn: ConnId) {
+    pub(crate) fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.security.closed(id, conn);
         self.responses.closed(id, conn);
         self.tiered.closed(id, Some(conn));
@@ -567,13 +567,13 @@ impl Checks {
 
     /// Checks that each partition that broker `id` leads still contains every batch acknowledged with acks=all. Adds
     /// any violation to `found`.
-    pub fn check_acknowledged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
+    pub(crate) fn check_acknowledged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.acked.check_leader_logs(id, broker, (disk, &self.remote), &self.ledger, found);
     }
 
     /// Runs the final checks on broker `id`: its logs, retention, storage, group state and exactly-once results. Adds
     /// any violations to `found`. Call only once producers have stopped and all replicas have caught up.
-    pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
+    pub(crate) fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.committed.check_quiescent(id, broker, disk, &self.remote, found);
         self.retention.check_quiescent(id, broker, disk, found);
         directories::check_quiescent(id, broker, disk, found);
@@ -588,7 +588,7 @@ impl Checks {
 
     /// Returns the number of batches acknowledged with acks=all in this simulation run. Batches whose loss was
     /// permitted, as in an unclean election, are not counted.
-    pub fn acknowledged(&self) -> usize {
+    pub(crate) fn acknowledged(&self) -> usize {
         self.acked.len()
     }
 }

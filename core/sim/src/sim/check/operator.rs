@@ -17,12 +17,6 @@ impl Checks {
         self.seek(consumer.ownership().map(|(group, ..)| group.to_owned()), partition, target);
     }
 
-    /// Tells the checkers that some consumer was asked to seek in `partition`. Every group may then read the records
-    /// that the partition has now again, or skip them.
-    pub fn sought(&mut self, partition: &TopicPartition) {
-        self.seek(self.losses.generations().keys().cloned().collect::<Vec<_>>(), partition, 0);
-    }
-
     fn seek(&mut self, groups: impl IntoIterator<Item = String>, partition: &TopicPartition, target: i64) {
         let end = self.losses.high_watermark(partition).max(target);
         for group in groups {
@@ -31,15 +25,9 @@ impl Checks {
         self.reads.sought(partition);
     }
 
-    /// Tells the checkers to accept an unclean election as the next election of each partition. The checkers notice an
-    /// ElectLeaders request by themselves, so the simulator does not call this.
-    pub fn election_requested(&mut self) {
-        self.losses.allow_any_election();
-    }
-
     /// Tells the checkers that the request `frame` is sent a second time. If it is an OffsetCommit, the committed offsets
     /// may go back to those in the request.
-    pub fn repeated(&mut self, frame: &Bytes) {
+    pub(crate) fn repeated(&mut self, frame: &Bytes) {
         if frame.starts_with(&ApiKey::OffsetCommit.code().to_be_bytes()) {
             self.rewinds.expect_overwrite(frame);
         }
@@ -47,7 +35,7 @@ impl Checks {
 
     /// Tells the checkers that a command-line tool sent the request `frame`. If it is an OffsetCommit, the committed
     /// offsets may go back to those in the request.
-    pub fn administered(&mut self, frame: &Bytes) {
+    pub(crate) fn administered(&mut self, frame: &Bytes) {
         self.repeated(frame);
     }
 }

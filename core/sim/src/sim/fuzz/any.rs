@@ -37,7 +37,7 @@ pub(super) struct Generator {
 impl Generator {
     /// With a probability of `percent` percent, appends `key=value` to the scenario text, choosing the value at random
     /// from `values`. Otherwise the setting keeps its default.
-    pub fn option(&mut self, percent: u8, key: &str, values: &[&str]) {
+    pub(super) fn option(&mut self, percent: u8, key: &str, values: &[&str]) {
         let value = values[lab_common::random::index(&mut self.rng, values.len())];
         if self.rng.u8(..100) < percent {
             self.text.push_str(&format!(",{key}={value}"));
@@ -155,7 +155,7 @@ impl Generator {
     }
 
     /// Sets `key` in the scenario text to a random one of `values`, removing any earlier setting of that key.
-    pub fn replace(&mut self, key: &str, values: &[&str]) {
+    pub(super) fn replace(&mut self, key: &str, values: &[&str]) {
         let others = self.text.split(',').filter(|option| option.split_once('=').is_none_or(|(name, _)| name != key));
         self.text = others.collect::<Vec<_>>().join(",");
         self.option(100, key, values);

@@ -57,7 +57,7 @@ const STARTS: &[&str] = &[
 ];
 
 /// Returns (name, scenario text) for each scenario from which the fuzzer builds a cluster.
-pub fn starts() -> impl Iterator<Item = (&'static str, &'static str)> {
+pub(crate) fn starts() -> impl Iterator<Item = (&'static str, &'static str)> {
     STARTS.iter().map(|name| (*name, text_of(name).expect("a start is a scenario")))
 }
 

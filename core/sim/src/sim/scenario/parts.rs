@@ -304,7 +304,7 @@ pub(super) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -
 const NO_PRODUCER: &str = "there is no producer; write a line such as producer P1 above";
 
 /// Returns the node that `word` stands for in an action: its ID, or the name of a client, such as `P1`, `A` or `T1`.
-pub fn parse_node(word: &str) -> Option<NodeId> {
+pub(crate) fn parse_node(word: &str) -> Option<NodeId> {
     let client = || producer_id(word).or_else(|| consumer_id(word)).or_else(|| application_id(word));
     word.parse().ok().or_else(client).map(NodeId)
 }

@@ -20,13 +20,13 @@ pub(super) struct Statement {
 }
 
 impl Statement {
-    pub fn error(&self, why: String) -> ScenarioError {
+    pub(super) fn error(&self, why: String) -> ScenarioError {
         ScenarioError { line: self.line, why: excerpt(&why, 1000) }
     }
 
     /// Returns the key by which a later statement overrides this one, such as `rf` for `rf=3`. Only the last statement
     /// with a given key is applied. Returns `None` if the statement cannot be overridden, as for `topic orders rf=3`.
-    pub fn replaceable(&self) -> Option<&str> {
+    pub(crate) fn replaceable(&self) -> Option<&str> {
         match self.text.split_once('=') {
             Some(("without", _)) => Some(&self.text),
             Some((key, _)) => Some(key).filter(|key| !key.contains(char::is_whitespace)),

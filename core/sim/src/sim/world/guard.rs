@@ -83,7 +83,7 @@ pub(super) struct Guard {
 }
 
 impl Guard {
-    pub fn count_frame(&mut self, frame: &[u8], is_request: bool) {
+    pub(crate) fn count_frame(&mut self, frame: &[u8], is_request: bool) {
         self.unmeasured_bytes += frame.len() as u64;
         self.sent_bytes += frame.len() as u64;
         // A request begins with its API key, and Produce is key 0.

@@ -198,7 +198,7 @@ impl World {
     /// was committed, and the applications' results must be complete. Call only on a healthy cluster whose producers
     /// have stopped.
     #[doc(hidden)]
-    pub fn check_converged(&mut self) {
+    pub(crate) fn check_converged(&mut self) {
         let Some(mut checks) = self.checks.take() else { return };
         for ix in 0..self.nodes.len() {
             let node = &self.nodes[ix];
@@ -219,7 +219,7 @@ impl World {
     /// It checks that every leader has all acknowledged records, and that the simulation has not halted. It also checks
     /// that no request between running nodes has waited more than `limit_ms` for its response.
     #[doc(hidden)]
-    pub fn check_quiescent(&mut self, limit_ms: u64) {
+    pub(crate) fn check_quiescent(&mut self, limit_ms: u64) {
         if let Some(halt) = self.halted().map(ToString::to_string) {
             self.record_violation(0, None, "a run stays within the simulator's limits", halt);
         }

@@ -201,7 +201,7 @@ pub(in crate::sim) struct RetainedHistory {
 impl RetainedHistory {
     /// Returns the summary and raw bytes of the request or response whose `Sent` event has the id `event`, or `None` if
     /// this saved history does not contain it.
-    pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
+    pub(super) fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
 }

@@ -59,7 +59,8 @@ impl MemDisk {
 
     /// Limits the total size of all files to `bytes`, beyond which writes fail with `DiskError::Full`. `None` removes
     /// the limit.
-    pub fn set_capacity(&mut self, bytes: Option<u64>) {
+    #[cfg(test)]
+    pub(crate) fn set_capacity(&mut self, bytes: Option<u64>) {
         self.capacity = bytes;
     }
 

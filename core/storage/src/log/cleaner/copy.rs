@@ -31,7 +31,7 @@ pub(super) struct SegmentCopy {
 }
 
 impl SegmentCopy {
-    pub fn begin(log: &Log, disk: &mut dyn Disk, sources: Vec<Source>) -> DiskResult<Self> {
+    pub(super) fn begin(log: &Log, disk: &mut dyn Disk, sources: Vec<Source>) -> DiskResult<Self> {
         let base_offset = sources[0].base_offset;
         // Remove files left by an earlier attempt.
         files::remove_as(disk, &log.dir, base_offset, CLEANED, Evidence::Duplicate)?;
@@ -56,7 +56,7 @@ impl SegmentCopy {
     ///
     /// Updates `transactions`, the transactions open at the read position. `cleaned_to` is the end offset of the range
     /// being compacted, and `now_ms` decides which transaction markers have expired.
-    pub fn next(
+    pub(super) fn next(
         &mut self,
         disk: &mut dyn Disk,
         reads: Reads,
@@ -118,7 +118,7 @@ impl SegmentCopy {
 
     /// Appends `left`, the encoded batches that remain after filtering, to the cleaned segment. `index_interval` is
     /// `index.interval.bytes`.
-    pub fn append(&mut self, disk: &mut dyn Disk, left: &Bytes, index_interval: u32) -> DiskResult<()> {
+    pub(super) fn append(&mut self, disk: &mut dyn Disk, left: &Bytes, index_interval: u32) -> DiskResult<()> {
         if left.is_empty() {
             return Ok(());
         }
@@ -128,7 +128,7 @@ impl SegmentCopy {
 
     /// Completes the cleaned segment and its indexes. Returns the files that must be synced before it can replace the
     /// source segments.
-    pub fn finish(&mut self, disk: &mut dyn Disk) -> DiskResult<Vec<SyncTarget>> {
+    pub(super) fn finish(&mut self, disk: &mut dyn Disk) -> DiskResult<Vec<SyncTarget>> {
         self.into.seal(disk)?;
         // Keep the modification time, so that cleaning does not reset the segment's age (`Cleaner.cleanSegments`).
         if let Some(modified_ms) = self.sources.last().and_then(|last| disk.modified_ms(last.file)) {
@@ -141,19 +141,19 @@ impl SegmentCopy {
 
     /// Replaces the source segments in `log` with the cleaned segment that was written from them. The cleaned segment
     /// must already be synced.
-    pub fn swap(self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
+    pub(super) fn swap(self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         self.into.close(disk);
         log.replace_segments(disk, &self.sources, now_ms)
     }
 
-    pub fn discard(self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
+    pub(super) fn discard(self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
         self.into.close(disk);
         files::remove_as(disk, &log.dir, self.into.base_offset, CLEANED, Evidence::Duplicate)
     }
 
     /// Whether the source segments of this compacted copy are all still in `log`, unchanged. If not, the copy must be
     /// discarded.
-    pub fn is_valid_for(&self, log: &Log) -> bool {
+    pub(crate) fn is_valid_for(&self, log: &Log) -> bool {
         self.sources.iter().all(|source| source.is_in(log))
     }
 }

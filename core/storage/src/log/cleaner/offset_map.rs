@@ -140,13 +140,13 @@ impl OffsetMap {
         self.latest_offset = self.latest_offset.max(offset);
     }
 
-    pub fn latest_offset(&self) -> i64 {
+    pub(crate) fn latest_offset(&self) -> i64 {
         self.latest_offset
     }
 
     /// Whether the record at `offset` is the newest known one for `key`, so that compaction must keep it
     /// (`Cleaner.shouldRetainRecord`). Also true if the key is not in the map.
-    pub fn is_newest(&self, key: &[u8], offset: i64) -> bool {
+    pub(crate) fn is_newest(&self, key: &[u8], offset: i64) -> bool {
         let newest = self.slots.get(self.slot_of(KeyHash::of(key))).filter(|entry| entry.1 != VACANT.1);
         newest.is_none_or(|&(_, newest)| offset >= newest + i64::from(bug!(NewestValueGoes)))
     }

@@ -42,7 +42,7 @@ impl Source {
         Self { base_offset, file, size, index_bytes: [segment.offsets.bytes(), segment.times.bytes()] }
     }
 
-    pub fn is_in(&self, log: &Log) -> bool {
+    pub(super) fn is_in(&self, log: &Log) -> bool {
         let segment = &log.segments[log.segment_at(self.base_offset)];
         (segment.base_offset, segment.file, segment.size) == (self.base_offset, self.file, self.size)
     }

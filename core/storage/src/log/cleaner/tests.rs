@@ -15,7 +15,7 @@ use crate::{
 
 /// A disk wrapper that simulates a process crash. The field `left` counts the modifying calls that may still succeed,
 /// and all later ones fail.
-pub struct CrashingDisk {
+pub(crate) struct CrashingDisk {
     pub disk: MemDisk,
     pub left: usize,
 }
@@ -91,7 +91,7 @@ impl Disk for CrashingDisk {
 
 /// Runs one whole compaction pass on `log`, performing its jobs and syncs as a broker would. Returns the statistics of
 /// the pass, or `None` if the log is not dirty enough or the pass was aborted.
-pub fn clean(
+pub(crate) fn clean(
     log: &mut Log,
     disk: &mut CrashingDisk,
     last_stable_offset: i64,

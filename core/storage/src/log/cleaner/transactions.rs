@@ -22,7 +22,7 @@ pub(super) struct CleanedTransactions {
 }
 
 impl CleanedTransactions {
-    pub fn new(mut aborted: Vec<AbortedTxn>) -> Self {
+    pub(super) fn new(mut aborted: Vec<AbortedTxn>) -> Self {
         aborted.sort_by_key(|aborted| aborted.first_offset);
         Self { ahead: aborted.into(), ..Self::default() }
     }
@@ -30,7 +30,7 @@ impl CleanedTransactions {
     /// Returns whether the data batch with this `header` belongs to an aborted transaction. As a side effect, records
     /// that the batch's transaction still has data, so that the cleaner retains its marker. Batches must be passed in
     /// offset order.
-    pub fn is_aborted(&mut self, header: &BatchHeader) -> bool {
+    pub(super) fn is_aborted(&mut self, header: &BatchHeader) -> bool {
         self.advance_to(header.last_offset());
         if !header.is_transactional() {
             return false;
@@ -48,7 +48,7 @@ impl CleanedTransactions {
     ///
     /// `discardable` is true if the marker's transaction has no records left. `aborted` is the entry to add to the
     /// cleaned segment's transaction index. It is set only for an aborted transaction that still has records.
-    pub fn handle_control_batch(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
+    pub(crate) fn handle_control_batch(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
         self.advance_to(header.last_offset());
         if header.record_count == 0 {
             return (true, None);

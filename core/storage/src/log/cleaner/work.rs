@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use lab_common::bug;
 use lab_protocol::wire::batch::{
-    Batch, BatchError, BorrowedRecord, Codecs, DEFAULT_DECOMPRESSED_LIMIT, RetainedRecord, emptied, retained_with,
+    Batch, BatchError, BorrowedRecord, Codecs, DEFAULT_DECOMPRESSED_LIMIT, RetainedRecord, emptied, retained,
 };
 use serde::{Deserialize, Serialize};
 
@@ -183,7 +183,7 @@ impl Filter {
             return Ok((Some(batch.bytes.clone()), kept.len() as u64));
         }
         let horizon = if begins { Some(self.now_ms.saturating_add(self.delete_retention_ms)) } else { horizon };
-        Ok((Some(retained_with(header, &kept, horizon, codecs)?), kept.len() as u64))
+        Ok((Some(retained(header, &kept, horizon, codecs)?), kept.len() as u64))
     }
 
     /// Whether compaction keeps this record (`Cleaner.shouldRetainRecord`). It keeps each key's newest record, unless

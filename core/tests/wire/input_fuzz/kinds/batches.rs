@@ -19,7 +19,7 @@ const HEADER_LEN: usize = 61;
 /// The maximum size in bytes to which a fuzzed batch may be decompressed.
 const LIMIT: usize = 1 << 20;
 
-pub fn blocks() -> Box<dyn FnMut(u64)> {
+pub(super) fn blocks() -> Box<dyn FnMut(u64)> {
     let world = requests::running();
     Box::new(move |seed| {
         let mut rng = Rng::with_seed(seed);

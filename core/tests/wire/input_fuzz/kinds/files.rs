@@ -24,7 +24,7 @@ struct Node {
     files: Vec<(String, Bytes)>,
 }
 
-pub fn blocks() -> Box<dyn FnMut(u64)> {
+pub(super) fn blocks() -> Box<dyn FnMut(u64)> {
     let (nodes, recordings) = run_cluster();
     Box::new(move |seed| {
         let mut rng = Rng::with_seed(seed);

@@ -19,7 +19,7 @@ use super::{BLOCK, assert_memory_bounded, mutate::mutate};
 /// A password that no mutation turns into a valid one. It has the form of a JWT, to reach that parser.
 const GUESS: &str = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhbGljZSJ9.AAAA";
 
-pub fn blocks() -> Box<dyn FnMut(u64)> {
+pub(super) fn blocks() -> Box<dyn FnMut(u64)> {
     let mut config = config(&[("connections.max.reauth.ms", "2000")]);
     let mechanisms = Mechanism::ALL.map(Mechanism::name).join(",");
     config.properties.insert("sasl.enabled.mechanisms".into(), mechanisms);

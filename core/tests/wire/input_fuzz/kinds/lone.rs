@@ -8,7 +8,7 @@ use lab_server::node::StartError;
 use lab_sim::program::{Process, Program};
 use lab_storage::disk::{Disk, MemDisk};
 
-pub struct IsolatedMachine {
+pub(super) struct IsolatedMachine {
     process: Process,
     disk: MemDisk,
     out: Outbox,
@@ -18,7 +18,7 @@ pub struct IsolatedMachine {
 }
 
 impl IsolatedMachine {
-    pub fn start(program: Program, mut disk: MemDisk) -> Result<Self, StartError> {
+    pub(super) fn start(program: Program, mut disk: MemDisk) -> Result<Self, StartError> {
         let mut out = Outbox::new(program.node(), 0, false);
         let now = Now { mono: Time::from_ms(1), wall_ms: 1_700_000_000_000 };
         let process = program.start(&mut Ctx { now, disk: &mut disk, out: &mut out })?;
@@ -27,13 +27,13 @@ impl IsolatedMachine {
         Ok(lone)
     }
 
-    pub fn input(&mut self, input: Input) {
+    pub(super) fn input(&mut self, input: Input) {
         self.handle(input);
         self.perform();
     }
 
     /// Fires the machine's next timer, if it has one.
-    pub fn wake(&mut self) {
+    pub(super) fn wake(&mut self) {
         let Some(at) = self.process.deadline() else { return };
         let later = at.max(self.now.mono);
         self.now.wall_ms += later.ms_since(self.now.mono) as i64;

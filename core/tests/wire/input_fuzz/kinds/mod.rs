@@ -14,13 +14,13 @@ use crate::{memory, messages, mutate};
 
 /// The number of inputs that the fuzzer generates from one seed. Each such block of inputs goes to its own fresh
 /// cluster or state machine.
-pub const BLOCK: u64 = 64;
+pub(super) const BLOCK: u64 = 64;
 
-pub const NAMES: [&str; 6] = ["requests", "responses", "batches", "snapshots", "files", "logins"];
+pub(super) const NAMES: [&str; 6] = ["requests", "responses", "batches", "snapshots", "files", "logins"];
 
 /// Returns the fuzz target named `kind`, such as `requests`, or `None` if the name is unknown. The target is a function
 /// that takes a seed, and generates and runs `BLOCK` inputs.
-pub fn by_name(kind: &str) -> Option<Box<dyn FnMut(u64)>> {
+pub(super) fn by_name(kind: &str) -> Option<Box<dyn FnMut(u64)>> {
     Some(match kind {
         "requests" => requests::blocks(),
         "responses" => responses::blocks(),

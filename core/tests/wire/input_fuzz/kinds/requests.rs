@@ -20,7 +20,7 @@ const BASE: usize = 4 << 20;
 const CREATING: usize = 24 << 20;
 const PER_BYTE: usize = 256;
 
-pub fn blocks() -> Box<dyn FnMut(u64)> {
+pub(super) fn blocks() -> Box<dyn FnMut(u64)> {
     let world = running();
     let palette = palette();
     let nodes = [(1, Listener::Broker), (1, Listener::Broker), (101, Listener::Controller)];
@@ -48,7 +48,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
 
 /// Returns a running simulated cluster to send fuzzed input to. It has one controller, one broker, and a topic with
 /// some records.
-pub fn running() -> World {
+pub(super) fn running() -> World {
     let mut scenario = Scenario::parse("one-broker").expect("a scenario");
     scenario.node_config.offsets_topic_num_partitions = 2;
     let mut world = World::new(scenario, 1);
@@ -58,7 +58,7 @@ pub fn running() -> World {
     world
 }
 
-pub fn palette() -> random::Palette {
+pub(super) fn palette() -> random::Palette {
     random::Palette {
         texts: ["orders", "", "g", "retention.ms", "1", "consumer", "range", "__consumer_offsets"]
             .map(Into::into)

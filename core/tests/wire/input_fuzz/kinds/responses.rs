@@ -24,7 +24,7 @@ type Decode = fn(i16, &Bytes);
 /// size. It is generous because the receiver keeps data from responses.
 const BASE: usize = 8 << 20;
 
-pub fn blocks() -> Box<dyn FnMut(u64)> {
+pub(super) fn blocks() -> Box<dyn FnMut(u64)> {
     let decoders = decoders();
     let palette = requests::palette();
     let starts = starts();

@@ -10,7 +10,7 @@ use lab_server::{
 
 use super::{BLOCK, assert_memory_bounded, mutate::mutate, random, requests};
 
-pub fn blocks() -> Box<dyn FnMut(u64)> {
+pub(super) fn blocks() -> Box<dyn FnMut(u64)> {
     let palette = requests::palette();
     Box::new(move |seed| {
         let mut rng = Rng::with_seed(seed);

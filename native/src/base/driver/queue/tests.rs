@@ -51,7 +51,8 @@ impl Bench {
         while received.len() < len {
             self.queue.check_lent(&self.disk)?;
             if let Front::Cold(slice) = self.queue.front() {
-                self.queue.supply(&self.disk, self.disk.read_slice(&slice).unwrap())?;
+                let bytes = self.disk.read_at(slice.file, slice.position, slice.len as usize).unwrap();
+                self.queue.supply(&self.disk, bytes)?;
             }
             self.sender.writable().await?;
             let end = match self.queue.write(&self.disk, &self.sender, None) {

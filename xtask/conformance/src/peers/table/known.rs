@@ -21,7 +21,7 @@ fn read(line: &str) -> Result<Row<'_>> {
 
 /// Returns the explanation from `known.txt` if this client `library` is known to fail this test `step` with the error
 /// message `failure`.
-pub fn reason(library: &str, step: &str, failure: &str) -> Option<&'static str> {
+pub(super) fn reason(library: &str, step: &str, failure: &str) -> Option<&'static str> {
     let lines = ROWS.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let rows = lines.map(|line| read(line).unwrap_or_else(|why| panic!("known.txt: {why}: {line}")));
     let mut fitting = rows.filter(|row| {

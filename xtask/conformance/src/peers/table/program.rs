@@ -17,7 +17,7 @@ const INTERRUPT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The response of a client library's test program to one JSON command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Response {
+pub(crate) enum Response {
     Done(Value),
     /// The library does not support the feature, for the given reason.
     Lacks(String),
@@ -26,7 +26,7 @@ pub enum Response {
 
 /// A running test program for one client library, which takes JSON commands on standard input. It is killed when
 /// dropped.
-pub struct Running {
+pub(crate) struct Running {
     child: Child,
     input: ChildStdin,
     output: Receiver<String>,
@@ -36,7 +36,7 @@ pub struct Running {
 }
 
 impl Running {
-    pub fn start(program: &Program, bootstrap: &str, limit: Duration) -> Result<Self> {
+    pub(crate) fn start(program: &Program, bootstrap: &str, limit: Duration) -> Result<Self> {
         let mut child = Command::new(&program.path)
             .args(&program.args)
             .arg(bootstrap)
@@ -63,7 +63,7 @@ impl Running {
 
     /// Sends the JSON `command` to the test program, and returns its response. Returns a failure if none arrives within
     /// `limit`. After a failure, check `Running::is_alive`, and restart the program if it is false.
-    pub fn request(&mut self, command: &Value, limit: Duration) -> Response {
+    pub(crate) fn request(&mut self, command: &Value, limit: Duration) -> Response {
         if let Err(error) = writeln!(self.input, "{command}").and_then(|()| self.input.flush()) {
             return Response::Failed(format!("the program is gone: {error}"));
         }
@@ -111,7 +111,7 @@ impl Running {
         }
     }
 
-    pub fn is_alive(&mut self) -> bool {
+    pub(crate) fn is_alive(&mut self) -> bool {
         matches!(self.child.try_wait(), Ok(None))
     }
 

@@ -38,12 +38,12 @@ use crate::peers::cluster::Cluster;
 
 /// One test that every client library runs, such as creating a topic or producing with gzip. It is a column of the
 /// results table.
-pub struct Step {
+pub(super) struct Step {
     pub name: &'static str,
     pub what: StepKind,
 }
 
-pub enum StepKind {
+pub(super) enum StepKind {
     Create,
     AutoCreate,
     Write(Records, Write),
@@ -59,14 +59,14 @@ pub enum StepKind {
 /// The producer settings for a test step that writes records. A field that is `None` keeps the client library's
 /// default.
 #[derive(Clone, Copy, Default)]
-pub struct Write {
+pub(super) struct Write {
     pub idempotence: Option<bool>,
     pub codec: Option<&'static str>,
     pub acks: Option<&'static str>,
 }
 
 #[derive(Clone, Copy)]
-pub enum Records {
+pub(super) enum Records {
     Plain,
     Keyed,
     Headers,
@@ -87,7 +87,7 @@ const UNACKNOWLEDGED: Duration = Duration::from_secs(15);
 
 /// The context in which one client library runs its tests on one cluster. The closure `ask` sends a JSON command to the
 /// library's test program and returns its response.
-pub struct Stage<'a> {
+pub(super) struct Stage<'a> {
     pub cluster: &'a Cluster,
     pub binary: &'a Path,
     /// The prefix for the names of the topics and groups that this client library's tests create, so that libraries can
@@ -99,7 +99,7 @@ pub struct Stage<'a> {
 impl Stage<'_> {
     /// Runs one test `step`, and returns the client library's last response: done, failed or unsupported. Returns an
     /// error if the setup fails, or if the library reports success with an incorrect result.
-    pub fn run(&mut self, step: &Step) -> Result<Response> {
+    pub(super) fn run(&mut self, step: &Step) -> Result<Response> {
         let topic = format!("{}-{}", self.prefix, step.name.replace([' ', '='], "-"));
         match step.what {
             StepKind::Create => self.create(&topic),

@@ -57,11 +57,11 @@ impl Default for ConnectorConfig {
 }
 
 impl ConnectorConfig {
-    pub fn is_default(&self) -> bool {
+    pub(crate) fn is_default(&self) -> bool {
         *self == Self::default()
     }
 
-    pub fn get(&self, name: &str) -> String {
+    pub(crate) fn get(&self, name: &str) -> String {
         match name {
             "connector" => self.name.clone().unwrap_or_default(),
             "value.converter" => if self.is_json { "JsonConverter" } else { "StringConverter" }.into(),
@@ -77,7 +77,7 @@ impl ConnectorConfig {
     }
 
     /// Sets `name`, which is one of [`CONNECTOR_SETTINGS`].
-    pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+    pub(crate) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let expected = |what: &str| format!("{name}={value}: expected {what}");
         let choice = |yes: &str, no: &str| {
             (value == yes || value == no).then_some(value == yes).ok_or_else(|| expected(&format!("{yes} or {no}")))
@@ -113,7 +113,7 @@ impl ConnectorConfig {
 
     /// Returns the stages before the connector's own processors, each with its text. A sink converts and then
     /// transforms (`WorkerSinkTask`), and a source does the reverse (`AbstractWorkerSourceTask`).
-    pub fn stages(&self, is_sink: bool) -> Vec<(String, Stage)> {
+    pub(crate) fn stages(&self, is_sink: bool) -> Vec<(String, Stage)> {
         if self.name.is_none() {
             return Vec::new();
         }

@@ -86,7 +86,7 @@ struct TaskOffsets {
 }
 
 impl StreamsTransient {
-    pub fn member_removed(&mut self, id: &str, is_group_empty: bool) {
+    pub(crate) fn member_removed(&mut self, id: &str, is_group_empty: bool) {
         self.task_offsets.remove(id);
         self.shutdown_by.take_if(|_| is_group_empty);
     }

@@ -44,7 +44,11 @@ struct Counts<'a> {
 }
 
 impl Configured {
-    pub fn new(subtopologies: &[Subtopology], image: &MetadataImage, metadata_hash: i64) -> Result<Self, GroupError> {
+    pub(super) fn new(
+        subtopologies: &[Subtopology],
+        image: &MetadataImage,
+        metadata_hash: i64,
+    ) -> Result<Self, GroupError> {
         malformed::check_subtopologies(subtopologies)?;
         let configured = match (Counts { subtopologies, image, derived: BTreeMap::new() }).configure() {
             Ok(configured) => Self { metadata_hash, ..configured },
@@ -55,17 +59,17 @@ impl Configured {
         Ok(configured)
     }
 
-    pub fn is_ready(&self) -> bool {
+    pub(super) fn is_ready(&self) -> bool {
         self.problem.is_none()
     }
 
     /// Returns the partition count that an internal topic needs.
-    pub fn partitions(&self, topic: &TopicInfo) -> i32 {
+    pub(super) fn partitions(&self, topic: &TopicInfo) -> i32 {
         if topic.partitions == 0 { self.derived.get(&topic.name).copied().unwrap_or(0) } else { topic.partitions }
     }
 
     /// Rejects tasks that a member reports although the topology does not have them.
-    pub fn check_tasks(&self, TaskIds { subtopology_id: id, partitions }: &TaskIds) -> Result<(), GroupError> {
+    pub(crate) fn check_tasks(&self, TaskIds { subtopology_id: id, partitions }: &TaskIds) -> Result<(), GroupError> {
         let found = self.tasks.binary_search_by(|it| it.subtopology.cmp(id)).ok();
         let message = match found.map(|at| &self.tasks[at]) {
             None if self.is_ready() => Some(format!("Subtopology {id} does not exist in the topology.")),

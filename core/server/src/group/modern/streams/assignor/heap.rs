@@ -6,13 +6,13 @@
 pub(super) struct Heap(Vec<(f64, usize)>);
 
 impl Heap {
-    pub fn of(entries: impl Iterator<Item = (f64, usize)>) -> Self {
+    pub(super) fn of(entries: impl Iterator<Item = (f64, usize)>) -> Self {
         let mut heap = Self::default();
         entries.for_each(|(load, index)| heap.push(load, index));
         heap
     }
 
-    pub fn push(&mut self, load: f64, index: usize) {
+    pub(super) fn push(&mut self, load: f64, index: usize) {
         let mut at = self.0.len();
         self.0.push((load, index));
         while at > 0 && load < self.0[(at - 1) / 2].0 {
@@ -22,7 +22,7 @@ impl Heap {
     }
 
     /// Removes an index with the least load.
-    pub fn pop(&mut self) -> Option<usize> {
+    pub(super) fn pop(&mut self) -> Option<usize> {
         let entries = &mut self.0;
         let least = (!entries.is_empty()).then(|| entries.swap_remove(0).1);
         let mut at = 0;
