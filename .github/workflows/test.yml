@@ -1,10 +1,13 @@
 # Runs CI on Linux and the README's commands on macOS. On main, it deploys the site once the tests pass on Linux.
+# Every night, it instead runs the stages that test the page in other browsers and with Trunk.
 name: Test
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "47 2 * * *"
   workflow_dispatch:
 
 permissions:
@@ -12,7 +15,7 @@ permissions:
 
 # One run at a time for a branch, so that an older commit's site cannot replace a newer one's.
 concurrency:
-  group: test-${{ github.ref }}
+  group: test-${{ github.ref }}-${{ github.event_name == 'schedule' }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -51,11 +54,16 @@ jobs:
           apt-get install -qy pipx
           pipx run uv python install --default 3.15
           echo "$HOME/.local/bin" >>"$GITHUB_PATH"
-      - run: cargo install --locked --debug geckodriver@0.37.1 trunk@0.21.14
+      - if: github.event_name != 'schedule'
+        run: HOME=/root .ci/run
       # Firefox does not start as root in another user's home directory.
-      - run: HOME=/root .ci/run
+      - if: github.event_name == 'schedule'
+        run: |
+          cargo install --locked --debug geckodriver@0.37.1 trunk@0.21.14
+          HOME=/root .ci/run page binary journeys trunk
 
   macos:
+    if: github.event_name != 'schedule'
     runs-on: macos-15
     timeout-minutes: 120
     steps:
@@ -68,7 +76,7 @@ jobs:
       - run: cargo test
 
   site:
-    if: github.ref == 'refs/heads/main'
+    if: github.ref == 'refs/heads/main' && github.event_name != 'schedule'
     needs: linux
     permissions:
       contents: read

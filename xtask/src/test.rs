@@ -9,7 +9,8 @@
 //!    Rust.
 //! 3. Add it to the table of stages in `docs/develop/testing.md`.
 //!
-//! If CI takes too long, first look for builds that it can share or omit. Do not let the commit choose among a stage's tests.
+//! If CI takes too long, first look for builds that it can share or omit. Then move a whole stage whose subject seldom
+//! changes to `Full`, and to the nightly step of `.github/workflows/test.yml`. Never delete tests or sample them more thinly.
 
 mod native;
 mod ports;
@@ -64,11 +65,11 @@ const STAGES: &[Stage] = &[
     stage("examples", Full, Foreground, stages::examples),
     stage("challenges", Extended, Foreground, stages::challenges),
     stage("browser", Extended, Foreground, stages::browser),
-    stage("journeys", Extended, Foreground, stages::journeys),
+    stage("journeys", Full, Foreground, stages::journeys),
     // Its real cluster needs free ports. The rest has the lowest priority.
     stage("wasm", Extended, Foreground, stages::wasm),
     stage("lab", Extended, Foreground, stages::lab),
-    stage("trunk", Extended, Foreground, stages::trunk),
+    stage("trunk", Full, Foreground, stages::trunk),
     // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
     stage("lint", Extended, Background, stages::lint),
     stage("web", Extended, Background, stages::web),
