@@ -31,7 +31,7 @@ pub(crate) const CHECKS: [(&str, &[&str], Check); 6] = [
         let scripts = [
             "xtask/failover/measure.sh",
             "xtask/timed-tests.sh",
-            "xtask/unoptimized-tests.sh",
+            "xtask/rustc-wrapper.sh",
             "examples/connect-files/run.sh",
             "native/tests/kept/archive.sh",
             "native/tests/tls/generate.sh",
