@@ -347,14 +347,14 @@ fn is_offset_reset(text: &str) -> bool {
 pub fn duration_ms(text: &str) -> Option<i64> {
     let upper = text.to_ascii_uppercase();
     let (sign, rest) = match upper.strip_prefix('-') {
-        Some(rest) => (-1.0, rest),
-        None => (1.0, upper.strip_prefix('+').unwrap_or(&upper)),
+        Some(rest) => (-1, rest),
+        None => (1, upper.strip_prefix('+').unwrap_or(&upper)),
     };
     let rest = rest.strip_prefix('P')?;
     let (days, time) = rest.split_once('T').map_or((rest, None), |(days, time)| (days, Some(time)));
-    let mut seconds = 0.0;
+    let mut nanos = 0;
     let mut parts = 0;
-    let mut take = |mut text: &str, units: &[(char, f64)]| {
+    let mut take = |mut text: &str, units: &[(char, i128)]| {
         for &(unit, each) in units {
             let Some((number, rest)) = text.split_once(unit) else { continue };
             let digits = number.strip_prefix(['+', '-']).unwrap_or(number);
@@ -367,19 +367,19 @@ pub fn duration_ms(text: &str) -> Option<i64> {
             if whole.is_empty() || !numeric(whole) || !numeric(fraction) || fraction.len() > 9 {
                 return false;
             }
-            let value: f64 = format!("{whole}.{fraction}0").parse().unwrap_or(f64::INFINITY);
-            if value * each > i64::MAX as f64 {
+            let value = format!("{whole}{fraction:0<9}").parse().unwrap_or(i128::MAX).saturating_mul(each);
+            if value / 1_000_000_000 > i64::MAX.into() {
                 return false;
             }
-            seconds += if number.starts_with('-') { -value * each } else { value * each };
+            nanos += if number.starts_with('-') { -value } else { value };
             parts += 1;
             text = rest;
         }
         text.is_empty()
     };
-    let whole = take(days, &[('D', 86_400.0)])
-        && time.is_none_or(|time| !time.is_empty() && take(time, &[('H', 3600.0), ('M', 60.0), ('S', 1.0)]));
-    (whole && parts > 0 && sign * seconds >= 0.0).then_some((sign * seconds * 1000.0) as i64)
+    let whole = take(days, &[('D', 86_400)])
+        && time.is_none_or(|time| !time.is_empty() && take(time, &[('H', 3600), ('M', 60), ('S', 1)]));
+    (whole && parts > 0 && sign * nanos >= 0).then(|| i64::try_from(sign * nanos / 1_000_000).unwrap_or(i64::MAX))
 }
 
 #[cfg(test)]

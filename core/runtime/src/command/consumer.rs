@@ -1,6 +1,7 @@
 //! Commands for a simulated consumer application, and their text form in links and scripts.
 
 use lab_common::id::TopicPartition;
+use lab_protocol::config::value::duration_ms;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -101,7 +102,8 @@ impl OffsetReset {
         match self {
             Self::Earliest => "earliest".into(),
             Self::None => "none".into(),
-            Self::ByDuration(ms) => format!("by_duration:PT{}S", ms / 1000),
+            Self::ByDuration(ms) if ms % 1000 == 0 => format!("by_duration:PT{}S", ms / 1000),
+            Self::ByDuration(ms) => format!("by_duration:PT{}.{:03}S", ms / 1000, ms % 1000),
             // Offsets and timestamps are seek targets, not configuration values.
             Self::Latest | Self::Offset(_) | Self::Timestamp(_) => "latest".into(),
         }
@@ -113,28 +115,9 @@ impl OffsetReset {
             "earliest" => Some(Self::Earliest),
             "latest" => Some(Self::Latest),
             "none" => Some(Self::None),
-            _ => text.strip_prefix("by_duration:").and_then(duration_ms).map(Self::ByDuration),
+            _ => duration_ms(text.strip_prefix("by_duration:")?)?.try_into().ok().map(Self::ByDuration),
         }
     }
-}
-
-/// Parses an ISO 8601 duration of days, hours, minutes and whole seconds, such as `P1DT2H3M4S`, into milliseconds.
-fn duration_ms(text: &str) -> Option<u64> {
-    let (days, time) = text.strip_prefix('P')?.split_once('T').unwrap_or((text.strip_prefix('P')?, ""));
-    let (mut total, mut seen) = (0_u64, false);
-    for (mut rest, units) in [(days, &[('D', 86_400_000)][..]), (time, &[('H', 3_600_000), ('M', 60_000), ('S', 1000)])]
-    {
-        for &(unit, ms) in units {
-            if let Some((number, after)) = rest.split_once(unit) {
-                total = total.checked_add(number.parse::<u64>().ok()?.checked_mul(ms)?)?;
-                (rest, seen) = (after, true);
-            }
-        }
-        if !rest.is_empty() {
-            return None;
-        }
-    }
-    seen.then_some(total)
 }
 
 #[cfg(test)]
@@ -143,11 +126,24 @@ mod tests {
 
     #[test]
     fn durations_are_those_of_iso_8601() {
+        let duration_ms = |text: &str| match OffsetReset::parse(&format!("by_duration:{text}"))? {
+            OffsetReset::ByDuration(ms) => Some(ms),
+            _ => None,
+        };
+        assert_eq!(duration_ms("PT1.5S"), Some(1500));
+        assert_eq!(duration_ms("PT1.001S"), Some(1001));
         assert_eq!(duration_ms("PT1H30M"), Some(5_400_000));
         assert_eq!(duration_ms("P2DT5S"), Some(172_805_000));
         assert_eq!(duration_ms("P1D"), Some(86_400_000));
         for wrong in ["", "P", "PT", "1H", "PT1", "PTH", "PT1M2H", "P1H", "PT-1S", "PT99999999999999999999S"] {
             assert_eq!(duration_ms(wrong), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn the_name_of_a_duration_reads_back() {
+        for reset in [0, 1, 1500, 300_000].map(OffsetReset::ByDuration) {
+            assert_eq!(OffsetReset::parse(&reset.name()), Some(reset));
         }
     }
 }

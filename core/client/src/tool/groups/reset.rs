@@ -44,7 +44,7 @@ pub(in crate::tool) fn target(flags: &Flags, now_ms: i64) -> Result<ResetTarget,
         "to-earliest" => ResetTarget::Earliest,
         "to-latest" => ResetTarget::Latest,
         "to-current" => ResetTarget::Current,
-        "by-duration" => match OffsetReset::parse(&format!("by_duration:{}", text.to_ascii_uppercase())) {
+        "by-duration" => match OffsetReset::parse(&format!("by_duration:{text}")) {
             Some(OffsetReset::ByDuration(ms)) => ResetTarget::Time(now_ms.saturating_sub_unsigned(ms).max(0)),
             _ => return failed(format!("Unparseable duration: \"{text}\". The format is PnDTnHnMnS, as in PT1H30M.")),
         },
