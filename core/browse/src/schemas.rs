@@ -1,5 +1,6 @@
 //! The calls that list the subjects of a Schema Registry, and show, compare, register and delete their versions.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -237,11 +238,8 @@ pub fn curl(connection: &Connection, path: &str) -> String {
 
 /// Returns a subject's path in the REST API.
 pub fn subject_path(subject: &str) -> String {
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     // A client would resolve the segments `.` and `..` (RFC 3986, section 5.2.4).
-    let plain: &[u8] = if matches!(subject, "." | "..") { b"" } else { b"-._~" };
-    let escape = |byte: u8| match byte.is_ascii_alphanumeric() || plain.contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    format!("/subjects/{}", subject.bytes().map(escape).collect::<String>())
+    let escaped = if matches!(subject, "." | "..") { NON_ALPHANUMERIC } else { RESERVED };
+    format!("/subjects/{}", utf8_percent_encode(subject, escaped))
 }

@@ -13,6 +13,7 @@ use lab_runtime::{
     command::{AdminCommand, ConsumerCommand, ProducerCommand},
     view::{Action, ClusterView, DirectoryFault, RemoteStorageFault},
 };
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 pub use self::{
     line::{read_action, read_action_in, write_action},
@@ -332,33 +333,17 @@ impl<'a> Arguments<'a> {
 /// Percent-encodes `text` so that it can be an argument of an action in a shareable link. Only ASCII letters, digits,
 /// hyphens, underscores, periods and commas are left unchanged.
 pub(super) fn escape(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-_.,".contains(&byte) {
-            escaped.push(byte as char);
-        } else {
-            escaped.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    escaped
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b',');
+    utf8_percent_encode(text, ESCAPED).collect()
 }
 
 /// Decodes percent-encoded text, such as an argument of a simulator action. An error message continues the words "the
 /// action", as in "has text that is not UTF-8".
 pub fn unescape(text: &str) -> Result<String, String> {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.bytes();
-    while let Some(byte) = rest.next() {
-        if byte != b'%' {
-            // Accept any literal byte, since browsers differ in which characters they encode.
-            bytes.push(byte);
-            continue;
-        }
-        let digit = |b: Option<u8>| b.and_then(|b| (b as char).to_digit(16));
-        let (Some(high), Some(low)) = (digit(rest.next()), digit(rest.next())) else {
-            return Err("has a % that is not followed by two hexadecimal digits".into());
-        };
-        bytes.push((high * 16 + low) as u8);
+    // The library would keep such a `%` as text, and so hide a damaged link.
+    let is_escape = |rest: &str| rest.get(..2).is_some_and(|digits| digits.bytes().all(|it| it.is_ascii_hexdigit()));
+    if !text.split('%').skip(1).all(is_escape) {
+        return Err("has a % that is not followed by two hexadecimal digits".into());
     }
-    String::from_utf8(bytes).map_err(|_| "has text that is not UTF-8".into())
+    percent_decode_str(text).decode_utf8().map(String::from).map_err(|_| "has text that is not UTF-8".into())
 }
