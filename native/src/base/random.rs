@@ -2,7 +2,6 @@
 
 use lab_common::id::Uuid;
 use lab_protocol::security::Secret;
-use lab_runtime::live::to_hex;
 
 /// Returns a random number from the operating system.
 pub fn random_u64() -> u64 {
@@ -19,5 +18,5 @@ pub(crate) fn random_uuid() -> Uuid {
 pub(crate) fn random_secret() -> Secret {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).expect("the system has random bytes");
-    Secret::new(to_hex(&bytes))
+    Secret::new(hex::encode(&bytes))
 }

@@ -3,7 +3,6 @@
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use lab_formats::{CompatibilityPolicy, Format};
-use lab_runtime::live::to_hex;
 use lab_schema::Level;
 use regex_lite::Regex;
 use serde::{Deserialize, Serialize};
@@ -112,7 +111,7 @@ impl Definition {
 pub(super) fn fingerprint(format: Format, text: &str, references: &[Reference]) -> Fingerprint {
     let references: Vec<_> = references.iter().map(|it| (&it.name, &it.subject, it.version)).collect();
     let hex =
-        to_hex(&Sha256::new().chain_update(json!([format, references]).to_string()).chain_update(text).finalize());
+        hex::encode(Sha256::new().chain_update(json!([format, references]).to_string()).chain_update(text).finalize());
     [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..32]].join("-").into()
 }
 

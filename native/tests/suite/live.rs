@@ -7,12 +7,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_protocol::wire::{
-    annotate::{FrameKind, annotate},
-    api::ApiKey,
-};
-use lab_runtime::{
-    live::{ServerMessage, from_hex},
+use lab_core::{
+    live::ServerMessage,
     trace::EventKind,
     view::{ConnectedClient, GroupState},
 };
@@ -109,7 +105,7 @@ fn assert_request_and_response_are_visible(cluster: &Cluster, page: &mut Page) {
     page.send(&format!(r#"{{"id":1,"frame":{}}}"#, request.0));
     let bytes = page.until("its bytes", |page| {
         page.responses.iter().find_map(|response| match response {
-            ServerMessage::Frame { id: 1, hex, len, .. } => Some((from_hex(hex).unwrap(), *len)),
+            ServerMessage::Frame { id: 1, hex, len, .. } => Some((hex::decode(hex).unwrap(), *len)),
             _ => None,
         })
     });

@@ -10,11 +10,10 @@ use std::{
     time::Duration,
 };
 
-use kafka_lab::cluster::supervisor::layout::{ClusterSpec, Layout};
-use lab_common::id::EventId;
-use lab_protocol::wire::api::ApiKey;
-use lab_runtime::{
-    live::{ServerMessage, SessionInfo, from_hex},
+use kafka_lab::supervisor::layout::{ClusterSpec, Layout};
+use lab_core::{
+    id::EventId,
+    live::{ServerMessage, SessionInfo},
     trace::FrameFacts,
 };
 
@@ -160,7 +159,7 @@ fn frame_text(page: &mut Page, frame: EventId) -> String {
     page.send(&format!(r#"{{"id":2,"frame":{}}}"#, frame.0));
     page.until("the frame's bytes", |page| {
         page.responses.iter().find_map(|response| match response {
-            ServerMessage::Frame { hex, .. } => Some(String::from_utf8_lossy(&from_hex(hex).unwrap()).into_owned()),
+            ServerMessage::Frame { hex, .. } => Some(String::from_utf8_lossy(&hex::decode(hex).unwrap()).into_owned()),
             ServerMessage::Done { id: 2, .. } => Some(String::new()),
             _ => None,
         })

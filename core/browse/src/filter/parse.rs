@@ -308,9 +308,7 @@ impl<'a> Parser<'a> {
 }
 
 fn bare_literal(word: String) -> Literal {
-    let byte =
-        |pair: &[u8]| Some((char::from(pair[0]).to_digit(16)? << 4 | char::from(*pair.get(1)?).to_digit(16)?) as u8);
-    match word.strip_prefix("0x").and_then(|digits| digits.as_bytes().chunks(2).map(byte).collect()) {
+    match word.strip_prefix("0x").and_then(|digits| hex::decode(digits).ok()) {
         Some(bytes) => Literal::Hex(word, bytes),
         None if word == "null" => Literal::Null,
         None => Number::parse(word.as_bytes()).map_or(Literal::Text(word), Literal::Number),

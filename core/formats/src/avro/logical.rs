@@ -101,5 +101,5 @@ impl Temporal {
 }
 
 pub(super) fn is_uuid(text: &str) -> bool {
-    text.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && text.bytes().all(|it| it == b'-' || it.is_ascii_hexdigit())
+    text.parse::<uuid::fmt::Hyphenated>().is_ok()
 }

@@ -79,9 +79,6 @@ impl Env<'_, '_> {
     pub(crate) fn member_id(&mut self, prefix: &str) -> String {
         let mut bytes = [0_u8; 16];
         self.rng.fill(&mut bytes);
-        bytes[6] = (bytes[6] & 0x0f) | 0x40;
-        bytes[8] = (bytes[8] & 0x3f) | 0x80;
-        let hex: String = bytes.iter().map(|b| format!("{b:02x}")).collect();
-        format!("{prefix}-{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
+        format!("{prefix}-{}", uuid::Builder::from_random_bytes(bytes).as_uuid())
     }
 }

@@ -82,7 +82,7 @@ fn attribute(attribute: &AttributeTypeAndValue<'_>) -> String {
     }
     let value = attribute.attr_value();
     let tag = (value.class() as u8) << 6 | u8::from(value.header.is_constructed()) << 5 | value.tag().0 as u8;
-    format!("{}=#{}", keyword.unwrap_or(&oid), lab_runtime::live::to_hex(&der::element(tag, &[value.data])))
+    format!("{}=#{}", keyword.unwrap_or(&oid), hex::encode(der::element(tag, &[value.data])))
 }
 
 /// Decodes a string value. An invalid one gives `None`, so that two different subjects never have the same name.

@@ -9,7 +9,6 @@ use lab_browse::{
 };
 use lab_client::client::Record as NewRecord;
 use lab_formats::{Envelope, Format, Schema, SchemaId};
-use lab_runtime::live::from_hex;
 
 use super::{Codec, internal::Internal, record::Headers, subjects::Subjects};
 use crate::{
@@ -321,5 +320,5 @@ pub(crate) fn text_of(bytes: &[u8]) -> Option<&str> {
 /// Parses hexadecimal digits, between which there may be white space.
 pub(crate) fn bytes_of_hex(text: &str) -> Result<Bytes, String> {
     let digits: String = text.split_whitespace().collect();
-    from_hex(&digits).map(Bytes::from).ok_or_else(|| "is not pairs of hexadecimal digits, such as 00 ff".into())
+    hex::decode(&digits).map(Bytes::from).map_err(|_| "is not pairs of hexadecimal digits, such as 00 ff".into())
 }

@@ -3,17 +3,14 @@
 use bytes::Bytes;
 use lab_browse::formats::{DataFormat, SchemaFiles};
 use lab_formats::Schema;
-use lab_runtime::live::{from_hex, to_hex};
 use serde::de::IgnoredAny;
+use uuid::{Uuid, fmt::Hyphenated};
 
 use super::bytes_of_hex;
 use crate::{
     base::failure::{Failure, Outcome},
     registry::files::{Source, load},
 };
-
-/// The lengths of the groups of digits in a UUID's text.
-const UUID_GROUPS: [usize; 5] = [8, 4, 4, 4, 12];
 
 /// A chosen format, with its schema if it comes from a file.
 #[derive(Clone, Debug, Default)]
@@ -59,7 +56,7 @@ impl Codec {
                 Err(error) => return Err(error.to_string()),
             },
             (DataFormat::Json, _) => json(text()?)?.into(),
-            (DataFormat::Hex, _) => format!("0x{}", to_hex(bytes)),
+            (DataFormat::Hex, _) => format!("0x{}", hex::encode(bytes)),
             (DataFormat::Short, _) => i16::from_be_bytes(exactly(bytes)?).to_string(),
             (DataFormat::Int, _) => i32::from_be_bytes(exactly(bytes)?).to_string(),
             (DataFormat::Long, _) => i64::from_be_bytes(exactly(bytes)?).to_string(),
@@ -67,7 +64,7 @@ impl Codec {
             (DataFormat::Double, _) => format!("{:?}", f64::from_be_bytes(exactly(bytes)?)),
             (DataFormat::Uuid, _) if bytes.len() == 16 => return Err("it has 16 bytes, like a binary UUID".into()),
             (DataFormat::Uuid, _) => parse_uuid(text()?).and(text())?.into(),
-            (DataFormat::BinaryUuid, _) => uuid_text(exactly(bytes)?),
+            (DataFormat::BinaryUuid, _) => Uuid::from_bytes(exactly(bytes)?).to_string(),
             (DataFormat::Text | DataFormat::Auto | DataFormat::Registry | DataFormat::File(_), _) => text()?.into(),
         })
     }
@@ -97,8 +94,8 @@ impl Codec {
             (DataFormat::Float, _) => real(word, f32::is_infinite)?.to_be_bytes().into(),
             (DataFormat::Double, _) => real(word, f64::is_infinite)?.to_be_bytes().into(),
             // Java writes lower case, and another spelling would be another key.
-            (DataFormat::Uuid, _) => uuid_text(parse_uuid(word)?).into(),
-            (DataFormat::BinaryUuid, _) => parse_uuid(word)?.into(),
+            (DataFormat::Uuid, _) => parse_uuid(word)?.to_string().into(),
+            (DataFormat::BinaryUuid, _) => parse_uuid(word)?.into_bytes().into(),
             (DataFormat::Text | DataFormat::Auto | DataFormat::Registry | DataFormat::File(_), _) => text.into(),
         };
         Ok(bytes.into())
@@ -125,15 +122,9 @@ fn real<T: std::str::FromStr + Copy>(word: &str, is_infinite: fn(T) -> bool) -> 
     }
 }
 
-fn parse_uuid(text: &str) -> Result<[u8; 16], String> {
-    let has_groups = text.split('-').map(str::len).eq(UUID_GROUPS);
-    let bytes = has_groups.then(|| from_hex(&text.replace('-', ""))?.try_into().ok()).flatten();
-    bytes.ok_or_else(|| "expected 36 characters, such as 123e4567-e89b-12d3-a456-426614174000".into())
-}
-
-fn uuid_text(bytes: [u8; 16]) -> String {
-    let digits = to_hex(&bytes);
-    [&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]].join("-")
+fn parse_uuid(text: &str) -> Result<Uuid, String> {
+    let uuid = text.parse().map(Hyphenated::into_uuid);
+    uuid.map_err(|_| "expected 36 characters, such as 123e4567-e89b-12d3-a456-426614174000".into())
 }
 
 #[cfg(test)]
@@ -153,8 +144,8 @@ mod tests {
     }
 
     fn assert_converts(codec: &Codec, text: &str, hex: &str) {
-        assert_eq!(codec.encode(text.as_bytes(), &mut Vec::new()).map(|bytes| to_hex(&bytes)).as_deref(), Ok(hex));
-        assert_eq!(codec.decode(&from_hex(hex).unwrap()).as_deref(), Ok(text));
+        assert_eq!(codec.encode(text.as_bytes(), &mut Vec::new()).map(|bytes| hex::encode(&bytes)).as_deref(), Ok(hex));
+        assert_eq!(codec.decode(&hex::decode(hex).unwrap()).as_deref(), Ok(text));
     }
 
     #[test]
@@ -168,7 +159,7 @@ mod tests {
             ("double", "-2.5", "c004000000000000"),
             ("double", "-inf", "fff0000000000000"),
             ("hex", "0x00ff", "00ff"),
-            ("uuid", uuid, &to_hex(uuid.as_bytes())),
+            ("uuid", uuid, &hex::encode(uuid.as_bytes())),
             ("binary-uuid", uuid, &uuid.replace('-', "")),
         ] {
             assert_converts(&named(format), text, hex);

@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use lab_browse::records::{ExportFormat, State};
 use lab_common::printable::printable;
-use lab_runtime::live::to_hex;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -54,7 +53,7 @@ fn to_object(topic: &str, record: &Record<'_>) -> Value {
     for (name, part) in [("key", &record.key), ("value", &record.value)] {
         let text = part.shown().map(String::from_utf8_lossy);
         if let Some(bytes) = part.bytes.filter(|bytes| Some(*bytes) != text.as_deref().map(str::as_bytes)) {
-            object[format!("{name}_hex")] = to_hex(bytes).into();
+            object[format!("{name}_hex")] = hex::encode(bytes).into();
         }
         match part.decoded() {
             Some(Decoded { text: Ok(_), format: Some(format), .. }) => {
@@ -85,7 +84,7 @@ fn headers(record: &Record<'_>) -> Vec<Value> {
     let header = |(name, value): (&[u8], Option<&[u8]>)| {
         let (name, text) = (String::from_utf8_lossy(name), value.map(String::from_utf8_lossy));
         match value.filter(|value| str::from_utf8(value).is_err()) {
-            Some(bytes) => json!([name, text, to_hex(bytes)]),
+            Some(bytes) => json!([name, text, hex::encode(bytes)]),
             None => json!([name, text]),
         }
     };
@@ -97,7 +96,7 @@ fn to_csv(record: &Record<'_>) -> String {
         (None, ..) => ",null".to_owned(),
         (_, Some(Decoded { text: Ok(text), .. }), _) => csv_text(text) + ",decoded",
         (.., Some(text)) => csv_text(text) + ",text",
-        (Some(bytes), ..) => format!("0x{},hex", to_hex(bytes)),
+        (Some(bytes), ..) => format!("0x{},hex", hex::encode(bytes)),
     };
     let Record { partition, offset, timestamp, state, .. } = record;
     let (key, value, headers) = (cells(&record.key), cells(&record.value), csv_text(&to_json(&headers(record))));

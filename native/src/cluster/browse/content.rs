@@ -5,7 +5,6 @@ use lab_browse::{
     json,
     records::{self, Content, Format, PREVIEW_BYTES, SchemaRef},
 };
-use lab_runtime::live::to_hex;
 use serde::de::IgnoredAny;
 
 use super::subjects::schema_ref;
@@ -129,7 +128,11 @@ fn plain(bytes: &[u8], detail: Detail) -> Content {
 fn binary(bytes: &[u8], detail: Detail) -> Content {
     // A row has the same width for digits as for text.
     let shown = &bytes[..bytes.len().min(if detail.has_hex { detail.bytes } else { detail.bytes / 2 })];
-    Content { text: to_hex(shown), is_truncated: shown.len() < bytes.len(), ..text(bytes, "", Format::Bytes, detail) }
+    Content {
+        text: hex::encode(shown),
+        is_truncated: shown.len() < bytes.len(),
+        ..text(bytes, "", Format::Bytes, detail)
+    }
 }
 
 fn text(bytes: &[u8], text: &str, format: Format, detail: Detail) -> Content {
@@ -141,7 +144,7 @@ fn text(bytes: &[u8], text: &str, format: Format, detail: Detail) -> Content {
         format,
         text: text[..text.floor_char_boundary(detail.bytes)].into(),
         is_truncated: text.len() > detail.bytes,
-        hex: if detail.has_hex { to_hex(&bytes[..bytes.len().min(detail.bytes)]) } else { String::new() },
+        hex: if detail.has_hex { hex::encode(&bytes[..bytes.len().min(detail.bytes)]) } else { String::new() },
         fields: fields.map(field).collect(),
         schema: None,
         decoded_as: None,

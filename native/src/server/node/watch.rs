@@ -10,7 +10,6 @@ use bytes::Bytes;
 use lab_common::id::{ConnId, EventId, NodeId};
 use lab_protocol::wire::{annotate::FrameKind, api::ApiKey, frame};
 use lab_runtime::{
-    live::to_hex,
     machine::Time,
     trace::{Event, EventKind},
     view::ConnectedClient,
@@ -102,7 +101,7 @@ impl Watch {
     /// Returns the captured bytes of the sampled frame whose event ID is `id`, or `None` if they have been evicted.
     pub(super) fn frame(&self, id: EventId) -> Option<CapturedFrame> {
         let (_, bytes, len) = self.kept.iter().find(|(known, ..)| *known == id)?;
-        Some(CapturedFrame { hex: to_hex(bytes), len: *len })
+        Some(CapturedFrame { hex: hex::encode(bytes), len: *len })
     }
 
     pub(super) fn observe(&mut self, passing: &TappedFrame<'_>) {

@@ -30,7 +30,7 @@ fn each_format_is_encoded_decoded_and_filtered() {
     for (file, schema, name, payload) in [
         ("order.avsc", AVRO, "Avro", "086f61747304"),
         ("order.proto", PROTOBUF, "Protobuf", "02020a046f6174731002"),
-        ("order.json", JSON, "JSON Schema", &lab_runtime::live::to_hex(ORDER.as_bytes())),
+        ("order.json", JSON, "JSON Schema", &hex::encode(ORDER.as_bytes())),
     ] {
         std::fs::write(browser.dir.path().join(file), schema).unwrap();
         let topic = browser.create("orders", 1, &[]);
@@ -56,7 +56,7 @@ fn each_format_is_encoded_decoded_and_filtered() {
         let first = format!("SCHEMA_REGISTRY_URL={url} kafka-lab consume {topic} --count 1 --bootstrap $B");
         assert_eq!(shell(&format!("{first} --decode")), format!("{ORDER}\n"));
         // A pipe gets the stored bytes, although a filter tests the decoded fields.
-        let stored = lab_runtime::live::from_hex(&format!("00{id:08x}{payload}0a")).unwrap();
+        let stored = hex::decode(format!("00{id:08x}{payload}0a")).unwrap();
         for options in ["", "--filter 'value.n == 2'", &format!("--no-decode --schema-registry-url {url}")] {
             assert_eq!(browser.try_shell(&format!("{first} {options} --exit")).stdout, stored, "{options}");
         }

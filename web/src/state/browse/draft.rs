@@ -195,13 +195,12 @@ impl Draft {
 
 #[cfg(test)]
 mod tests {
-    use lab_runtime::live::to_hex;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 
     fn text(text: &str) -> Option<Content> {
-        Some(Content { size: text.len(), text: text.into(), hex: to_hex(text.as_bytes()), ..Content::default() })
+        Some(Content { size: text.len(), text: text.into(), hex: hex::encode(text.as_bytes()), ..Content::default() })
     }
 
     #[test]

@@ -43,9 +43,7 @@ impl World {
     }
 
     pub(in crate::sim) fn deliver_wire(&mut self, connection: u32, broker: NodeId, hex: &str) -> Result<(), String> {
-        let byte = |at| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
-        let bytes: Bytes =
-            (0..hex.len()).step_by(2).map(byte).collect::<Option<_>>().ok_or("the frame is not hexadecimal")?;
+        let bytes = Bytes::from(hex::decode(hex).map_err(|_| "the frame is not hexadecimal")?);
         let is_serving = |ix: &NodeIndex| self.nodes[*ix].role == Role::Broker && self.nodes[*ix].listening;
         let ix = self.index(broker).filter(is_serving).ok_or_else(|| format!("broker {broker} is not listening"))?;
         let conn = ConnId(FIRST_CONN + u64::from(connection));

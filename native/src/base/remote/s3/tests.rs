@@ -11,7 +11,6 @@ use std::{
 
 use base64::{Engine, prelude::BASE64_STANDARD};
 use lab_common::sorted::SortedMap;
-use lab_runtime::live::to_hex;
 use md5::{Digest, Md5};
 use rusty_s3::UrlStyle;
 
@@ -92,7 +91,7 @@ struct Server {
 impl Server {
     fn serve(&mut self, request: &Seen) -> String {
         let salt: &[u8] = if self.has_opaque_etags { b"salt" } else { b"" };
-        let etag = |bytes: &[u8]| to_hex(&Md5::digest([salt, bytes].concat()));
+        let etag = |bytes: &[u8]| hex::encode(Md5::digest([salt, bytes].concat()));
         match (request.method.as_str(), request.parameter("uploadId"), &self.object) {
             ("PUT", id, _) => {
                 match id.and(request.parameter("partNumber")) {

@@ -10,7 +10,6 @@ use lab_protocol::wire::{
     primitive::{DecodeError, Format, Nullable, Reader, Value},
     schema::{Field, Kind, Schema},
 };
-use lab_runtime::live::to_hex;
 use lab_server::transaction::state::TransactionState;
 
 /// The fields of a struct, each with its name in snake case and its value as JSON.
@@ -189,7 +188,7 @@ fn versioned(schema: &'static Schema, bytes: &Bytes) -> Option<String> {
 }
 
 fn hex(bytes: &[u8]) -> String {
-    format!("\"{}\"", to_hex(bytes))
+    format!("\"{}\"", hex::encode(bytes))
 }
 
 fn camel_case(name: &str) -> String {

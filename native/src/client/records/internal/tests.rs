@@ -8,7 +8,6 @@ use lab_protocol::wire::{
     group_records::{GroupMetadataValue, MemberMetadata, OffsetCommitValue},
     message::Message,
 };
-use lab_runtime::live::from_hex;
 
 use super::Internal::{self, ConsumerOffsets};
 
@@ -168,7 +167,7 @@ const SUBSCRIPTION: &str = "000000000001000174ffffffff";
 const SUBSCRIPTION_JSON: &str = r#"{"topics":["t"],"userData":null,"version":0}"#;
 
 fn bytes(hex: &str) -> Vec<u8> {
-    from_hex(hex).unwrap()
+    hex::decode(hex).unwrap()
 }
 
 /// Decodes a value of `__consumer_offsets` that is given in hexadecimal.

@@ -15,7 +15,6 @@ use lab_browse::{
     resend::{Choice, Contents, Difference},
 };
 use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::live::to_hex;
 
 use super::{PATIENCE, route::Unsent};
 use crate::{
@@ -150,7 +149,7 @@ pub(super) fn choose(
 /// Describes both records around the first place in which they differ.
 pub(super) fn difference(letter: &Record<'_>, original: &Record<'_>) -> Difference {
     let show = |bytes: Option<&[u8]>| match bytes {
-        Some(bytes) => text_of(bytes).map_or_else(|| format!("0x{}", to_hex(bytes)), String::from),
+        Some(bytes) => text_of(bytes).map_or_else(|| format!("0x{}", hex::encode(bytes)), String::from),
         None => "(null)".into(),
     };
     let texts = [letter, original].map(|it| format!("key {}, value {}", show(it.key.bytes), show(it.value.bytes)));

@@ -4,7 +4,6 @@ use lab_browse::{
     json::pretty,
     records::{Content, Format, GetSchemaText, SchemaRef},
 };
-use lab_runtime::live::from_hex;
 use yew::prelude::*;
 
 use crate::{
@@ -42,7 +41,7 @@ pub(super) fn ContentView(ContentProps { name, content, on_formats }: &ContentPr
     };
     let chosen = use_state(|| 0_usize);
     let index = (*chosen).min(views.len() - 1);
-    let bytes = from_hex(prefix(&content.hex, 2 * MAX_DUMPED_BYTES)).unwrap_or_default();
+    let bytes = hex::decode(prefix(&content.hex, 2 * MAX_DUMPED_BYTES)).unwrap_or_default();
     let body = match (views[index], &content.schema) {
         ("Schema", Some(schema)) => html! { <SchemaText id={schema.id} /> },
         ("Decoded", _) if content.format == Format::Text => code(&content.text, false),

@@ -12,7 +12,6 @@ use lab_browse::{
     time::Clock,
     topics::{DescribeTopic, Topic},
 };
-use lab_runtime::live::from_hex;
 use yew::prelude::*;
 
 use super::{
@@ -200,7 +199,7 @@ fn header((name, value): &(String, Option<Content>)) -> Html {
         let start = if value.format == Format::Bytes { "0x" } else { "" };
         let text = format!("{start}{}{}", value.text, if value.is_truncated { "…" } else { "" });
         let line = excerpt(text.lines().next().unwrap_or_default(), MAX_LINE_CHARACTERS);
-        match from_hex(&value.hex).and_then(|bytes| binary_number(name.as_bytes(), &bytes)) {
+        match hex::decode(&value.hex).ok().and_then(|bytes| binary_number(name.as_bytes(), &bytes)) {
             Some(number) => html! { <>{ number }<span class="dim">{ format!(" (0x{})", value.hex) }</span></> },
             None if text.len() <= MAX_LINE_CHARACTERS => excerpt(&text, MAX_LINE_CHARACTERS).into(),
             None => html! { <details><summary>{ line }</summary>{ code(&text, false) }</details> },

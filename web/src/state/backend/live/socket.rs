@@ -4,7 +4,7 @@ use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
 use lab_runtime::{
-    live::{LiveRequest, ServerMessage, from_hex},
+    live::{LiveRequest, ServerMessage},
     machine::Time,
     trace::EventKind,
     view::FrameView,
@@ -114,7 +114,7 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
         },
         ServerMessage::Typed(typed) => shared.typed = Some(typed),
         ServerMessage::Frame { frame, hex, .. } => {
-            shared.frames.insert(frame, from_hex(&hex).map(Bytes::from));
+            shared.frames.insert(frame, hex::decode(hex).ok().map(Bytes::from));
         }
     }
 }
