@@ -64,19 +64,36 @@ impl Command {
 
 /// Quotes `text` as one word for a POSIX shell. Characters that a terminal would act on or hide are written as escapes.
 pub fn quote(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-.,:/=@+".contains(c);
-    // zsh expands a word that starts with `=`.
-    if !text.is_empty() && !text.starts_with('=') && text.chars().all(is_plain) {
-        return text.into();
+    quote_escaping(text.as_bytes(), is_hidden)
+}
+
+/// Like [`quote`], but also escapes line breaks, and bytes that are not UTF-8.
+pub fn quote_on_one_line(word: &[u8]) -> String {
+    quote_escaping(word, |c| is_hidden(c) || matches!(c, '\n' | '\u{2028}' | '\u{2029}'))
+}
+
+fn quote_escaping(word: &[u8], needs_escape: fn(char) -> bool) -> String {
+    if let Ok(text) = str::from_utf8(word)
+        && !text.contains(needs_escape)
+    {
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-.,:/=@+".contains(c);
+        // zsh expands a word that starts with `=`.
+        let needs_quotes = text.is_empty() || text.starts_with('=') || !text.chars().all(is_plain);
+        return if needs_quotes { format!("'{}'", text.replace('\'', r"'\''")) } else { text.into() };
     }
-    if !text.chars().any(is_hidden) {
-        return format!("'{}'", text.replace('\'', r"'\''"));
-    }
+
+    let octal = |bytes: &[u8]| bytes.iter().map(|byte| format!("\\{byte:03o}")).collect::<String>();
     let escape = |c: char| match c {
-        c if is_hidden(c) || "\\'!".contains(c) => c.to_string().bytes().map(|byte| format!("\\{byte:03o}")).collect(),
+        '\n' if needs_escape(c) => r"\n".into(),
+        c if needs_escape(c) || "\\'!".contains(c) => octal(c.to_string().as_bytes()),
         c => c.to_string(),
     };
-    format!("$'{}'", text.chars().map(escape).collect::<String>())
+    let mut escaped = String::new();
+    for chunk in word.utf8_chunks() {
+        escaped.extend(chunk.valid().chars().map(escape));
+        escaped += &octal(chunk.invalid());
+    }
+    format!("$'{escaped}'")
 }
 
 /// Whether `c` is a control character other than a line feed, or changes the direction of text.
@@ -97,5 +114,7 @@ mod tests {
             r"kafka-lab produce --key=-1 --value 'it'\''s $(x)' --bootstrap b:1 -- -t"
         );
         assert_eq!(["", "a\x1b'"].map(quote), ["''", r"$'a\033\047'"]);
+        assert_eq!(quote("a\nb"), "'a\nb'");
+        assert_eq!(quote_on_one_line(b"a\n\\\xe4"), r"$'a\n\134\344'");
     }
 }

@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, ffi::OsString, path::PathBuf, time::Duration};
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
-use lab_common::printable::printable;
+use lab_browse::command::quote_on_one_line;
 use lab_grader::{
     Grader, Report,
     report::{RoundReport, Verdict},
@@ -279,21 +279,5 @@ fn seconds(ms: u64) -> String {
 
 /// Returns `words` as a shell would take them, on one line.
 pub(super) fn shell_text(words: &[OsString]) -> String {
-    let quote = |word: &OsString| {
-        // The terminal gets a line break as `\n`, which a shell reads back only inside `$'...'`.
-        let plain = word.to_str().filter(|text| printable(text) == *text);
-        let quoted = plain.and_then(|text| shlex::try_quote(text).ok());
-        quoted.map_or_else(|| dollar_quoted(word.as_encoded_bytes()), String::from)
-    };
-    words.iter().map(quote).collect::<Vec<_>>().join(" ")
-}
-
-fn dollar_quoted(word: &[u8]) -> String {
-    let escape = |byte: &u8| match byte {
-        b'\n' => r"\n".to_owned(),
-        b'\\' => r"\\".to_owned(),
-        b' '..=b'~' if *byte != b'\'' => char::from(*byte).to_string(),
-        _ => format!(r"\{byte:03o}"),
-    };
-    format!("$'{}'", word.iter().map(escape).collect::<String>())
+    words.iter().map(|word| quote_on_one_line(word.as_encoded_bytes())).collect::<Vec<_>>().join(" ")
 }
