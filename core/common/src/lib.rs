@@ -12,6 +12,7 @@ pub mod pattern;
 pub mod printable;
 pub mod random;
 pub mod sorted;
+pub mod spelling;
 pub mod text;
 pub mod time;
 pub mod work;

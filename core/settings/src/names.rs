@@ -1,5 +1,6 @@
 //! The names of settings in Kafka's clients and brokers.
 
+use lab_common::spelling;
 use strum::VariantArray;
 
 use crate::{Key, Part};
@@ -123,21 +124,10 @@ pub(crate) fn squash(text: &str) -> String {
 
 /// Returns the simulated name of one of `parts` that `text` probably misspells.
 pub(crate) fn nearest(names: &[Name], parts: &[Part], text: &str) -> Option<&'static str> {
-    let text = squash(text);
-    let mut limit = if text.len() < 12 { 1 } else { 2 };
-    let mut best = None;
-
-    for name in names.iter().filter(|name| name.is_simulated() && parts.contains(&name.part)) {
-        let known = squash(name.text);
-        if known.len().abs_diff(text.len()) <= limit {
-            let distance = strsim::osa_distance(&known, &text);
-            if distance <= limit {
-                limit = distance;
-                best = Some(name.text);
-            }
-        }
-    }
-    best
+    let known = names.iter().filter(|name| name.is_simulated() && parts.contains(&name.part));
+    // Most keys of an application's file are not Kafka's, so the limit is low.
+    let max_edits = if squash(text).len() < 12 { 1 } else { 2 };
+    spelling::nearest(text, known.map(|name| name.text), max_edits)
 }
 
 impl Name {

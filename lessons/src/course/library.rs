@@ -7,7 +7,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use lab_common::order::Order;
+use lab_common::{order::Order, spelling};
 
 use crate::{
     course::{catalog, catalog::course_entries, merged},
@@ -159,7 +159,9 @@ pub fn nearest(name: &str) -> Option<&'static Entry> {
     let alike = |text: &str| {
         let text = plain(text);
         let is_part = typed.len() >= 4 && text.contains(&typed);
-        strsim::normalized_damerau_levenshtein(&typed, &text).max(if is_part { 0.7 } else { 0.0 })
+        let longest = typed.len().max(text.len()).max(1);
+        let edits = spelling::edits(&typed, &text, longest).unwrap_or(longest);
+        (1.0 - edits as f64 / longest as f64).max(if is_part { 0.7 } else { 0.0 })
     };
     let similarity = |entry: &Entry| {
         // An incident's key terms would reveal its cause.

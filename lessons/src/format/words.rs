@@ -6,6 +6,8 @@
 
 mod read;
 
+use lab_common::spelling;
+
 use crate::{
     format::{
         diagnostic::{Diagnostic, Source},
@@ -156,10 +158,7 @@ impl Words {
 /// Whether `item` starts with the label of a step's line, or with a misspelling of one, which must be reported.
 fn has_step_label(item: &str) -> bool {
     let Some((word, _)) = item.split_once(':') else { return false };
-    let is_near = |label: &&str| {
-        let max_edits = label.len() / 5;
-        word.len() <= label.len() + max_edits && strsim::damerau_levenshtein(word, label) <= max_edits
-    };
+    let is_near = |label: &&str| spelling::edits(word, label, label.len() / 5).is_some();
     STEP_LABELS.iter().chain(&PICTURE_LABELS).chain(&SCENE_LABELS).any(is_near)
 }
 

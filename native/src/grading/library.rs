@@ -1,5 +1,6 @@
 //! The challenges and their starter projects, which are embedded from `lessons/challenges`.
 
+use lab_common::spelling;
 use lab_grader::Challenge;
 use serde::Deserialize;
 
@@ -43,11 +44,12 @@ pub(crate) fn challenges() -> Outcome<Vec<Challenge>> {
 }
 
 pub(crate) fn challenge(name: &str) -> Outcome<Challenge> {
-    let nearest = challenges()?.into_iter().min_by_key(|it| strsim::levenshtein(&it.name, name)).unwrap_or_default();
-    if nearest.name == name {
-        return Ok(nearest);
+    let mut all = challenges()?;
+    if let Some(index) = all.iter().position(|it| it.name == name) {
+        return Ok(all.swap_remove(index));
     }
-    Err(Failure::usage(format!("there is no challenge {name:?}; the nearest is {}", nearest.name))
+    let nearest = spelling::nearest(name, all.iter().map(|it| it.name.as_str()), usize::MAX).unwrap_or_default();
+    Err(Failure::usage(format!("there is no challenge {name:?}; the nearest is {nearest}"))
         .next("`kafka-lab challenge list` shows all of them."))
 }
 

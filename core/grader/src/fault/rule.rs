@@ -1,6 +1,6 @@
 //! A rule: which requests it matches, on which of them it fires, and its effect.
 
-use lab_common::id::Listener;
+use lab_common::{id::Listener, spelling};
 use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
 use serde_json::Value;
@@ -142,12 +142,15 @@ fn error_code(name: &str) -> Result<ErrorCode, String> {
 /// Looks `name` up, ignoring case and separators. The error suggests the nearest known name.
 fn find<T>(what: &str, name: &str, known: impl Iterator<Item = (&'static str, T)>) -> Result<T, String> {
     let plain = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
-    let nearest =
-        known.map(|(it, value)| (strsim::levenshtein(&plain(it), &plain(name)), it, value)).min_by_key(|it| it.0);
-    match nearest.expect("there are known names") {
-        (0, _, value) => Ok(value),
-        (_, nearest, _) => Err(format!("unknown {what} {name:?}; the nearest is {nearest}")),
+    let mut names = Vec::new();
+    for (known, value) in known {
+        if plain(known) == plain(name) {
+            return Ok(value);
+        }
+        names.push(known);
     }
+    let nearest = spelling::nearest(name, names, usize::MAX).expect("there are known names");
+    Err(format!("unknown {what} {name:?}; the nearest is {nearest}"))
 }
 
 #[cfg(test)]

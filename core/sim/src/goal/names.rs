@@ -1,6 +1,8 @@
 //! Name checking for properties, functions, events and event fields. An unknown name is reported when the lesson is
 //! loaded rather than when a learner reaches it, and the error suggests the closest known name.
 
+use lab_common::spelling;
+
 use super::{
     GoalError,
     events::event_types,
@@ -191,13 +193,7 @@ fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str> + Clone) -> Stri
     }
 }
 
-/// Returns the name in `known` that is closest to `name` by edit distance, ignoring case. Returns `None` if no name is
-/// close enough for the difference to be a typo.
+/// Returns the name in `known` that is closest to `name`, if the difference is small enough to be a typo.
 pub(crate) fn closest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    let (most, lower) = (1 + name.len() / 4, name.to_lowercase());
-    // The distance is at least the difference in length, so a very long name costs no comparisons.
-    let length = lower.chars().count();
-    let candidates = known.filter(|k| k.chars().count().abs_diff(length) <= most);
-    let close = candidates.map(|k| (strsim::levenshtein(&lower, &k.to_lowercase()), k)).min();
-    close.filter(|(d, _)| *d <= most).map(|(_, best)| best)
+    spelling::nearest(name, known, 1 + name.len() / 4)
 }

@@ -18,6 +18,7 @@ use std::{collections::BTreeMap, fmt, path::PathBuf};
 use lab_common::{
     id::{Endpoint, NodeId},
     sorted::SortedSet,
+    spelling,
 };
 use lab_protocol::config::{
     AdvertisedListener, NodeConfig, Voter, fields,
@@ -161,9 +162,8 @@ fn unknown(key: &str) -> String {
         return "a line with an unknown key has no effect: does the line before it lack a backslash?".into();
     }
     let known = table::keys(Scope::Broker).iter().filter(|known| !known.internal).map(|known| known.name);
-    let nearest = known.map(|known| (strsim::damerau_levenshtein(known, key), known)).min();
-    match nearest.filter(|(distance, known)| *distance * 3 <= known.len()) {
-        Some((_, nearest)) => format!("unknown key {key} has no effect: did you mean {nearest}?"),
+    match spelling::nearest(key, known, key.len() / 3) {
+        Some(nearest) => format!("unknown key {key} has no effect: did you mean {nearest}?"),
         None => format!("unknown key {key} has no effect"),
     }
 }

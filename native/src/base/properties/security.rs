@@ -1,5 +1,6 @@
 //! The security settings of `server.properties`. A node does not start with a restriction that it cannot enforce.
 
+use lab_common::spelling;
 use lab_protocol::{
     acl::{self, AuthorizerSettings},
     config::{
@@ -93,7 +94,7 @@ fn has_security_word(key: &str) -> bool {
 pub(super) fn check_spelling(pairs: &[(String, String)]) -> Result<(), BadValue> {
     for (key, _) in pairs.iter().filter(|(key, _)| !is_known(key)) {
         let name = plain_key(key).to_lowercase();
-        let is_near = |known: &&str| name.len() <= known.len() + 2 && strsim::damerau_levenshtein(known, &name) <= 2;
+        let is_near = |known: &&str| spelling::edits(known, &name, 2).is_some();
         let Some(known) = [LISTENERS, PROTOCOL_MAP, AUTHORIZER, "ssl.client.auth"].into_iter().find(is_near) else {
             continue;
         };
