@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{authorize::Acl, release::Release, security::Secret};
 
 pub mod fields;
+pub mod java_properties;
 pub mod table;
 pub mod value;
 

@@ -10,7 +10,6 @@ mod settings;
 mod reading;
 
 mod forms;
-pub mod java_properties;
 mod syntax;
 
 mod draft;

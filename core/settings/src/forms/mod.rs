@@ -8,10 +8,11 @@ mod log;
 pub(crate) mod spring;
 mod unsupported;
 
+use lab_protocol::config::java_properties;
+
 use crate::{
     Error, File, MAX_BYTES,
     draft::Draft,
-    java_properties,
     syntax::{self, Pair, code, yaml},
 };
 

@@ -21,12 +21,11 @@ use lab_common::{
     spelling,
 };
 use lab_protocol::config::{
-    AdvertisedListener, NodeConfig, Voter, fields,
+    AdvertisedListener, NodeConfig, Voter, fields, java_properties as java,
     table::{self, Scope},
     value,
 };
 use lab_server::metadata::{configs::Layers, dynamic_config};
-use lab_settings::java_properties as java;
 use thiserror::Error;
 
 use self::environment::Environment;

@@ -32,7 +32,7 @@ pub struct Entry {
     pub key: String,
     pub value: String,
     /// The line on which the entry starts, counted from 1.
-    pub(crate) line: usize,
+    pub line: usize,
     /// The line number on which the entry starts if it contains a malformed `\u` escape, and otherwise `None`. Such an
     /// escape is left undecoded in the key or value.
     malformed: Option<usize>,
