@@ -5,6 +5,7 @@
 
 use std::{error::Error, path::Path, process::ExitCode};
 
+use lab_catalog::files::read_text;
 use lab_lessons::{
     authoring::check::{Rules, check_steps},
     course::{self, library::LessonFiles},
@@ -17,8 +18,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     let directory = Path::new(args.first().ok_or("name a lesson's directory")?);
     course::open(
         &course::root_of(directory).ok_or("the directory is not part of a course, as lessons/course/acks is")?,
+        read_text,
     )?;
-    let mistakes = match Lesson::read(&LessonFiles::open(directory)?) {
+    let mistakes = match Lesson::read(&LessonFiles::open(directory, read_text)?) {
         Ok(lesson) => {
             print_steps(&lesson, args.iter().any(|arg| arg == "--events")).unwrap_or_else(|why| println!("{why}"));
             check_steps(Rules::Course, &lesson)

@@ -3,6 +3,7 @@
 #![forbid(unsafe_code)]
 
 pub mod checked;
+pub mod decoded;
 pub mod hash;
 pub mod id;
 pub mod mutations;

@@ -196,7 +196,7 @@ impl Challenge {
             return Err(format!("{name}/challenge.toml: the first round must be `baseline`, without a fault"));
         }
         let text = text.replace("\r\n", "\n");
-        let mut sections = text.trim_start_matches('\u{feff}').split("\n## ");
+        let mut sections = text.split("\n## ");
         let head = sections.next().and_then(|head| head.strip_prefix("# ")?.split_once('\n'));
         let (title, summary) = head.ok_or_else(|| format!("{name}/en.md: the first line must be `# Title`"))?;
         let sections: SortedMap<&str, &str> = sections.filter_map(|section| section.split_once('\n')).collect();

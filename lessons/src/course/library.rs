@@ -70,15 +70,13 @@ pub fn entry(name: &str) -> Option<&'static Entry> {
 static REGISTERED: Mutex<Vec<LessonFiles>> = Mutex::new(Vec::new());
 
 impl LessonFiles {
-    /// Reads a lesson's files from the directory `path`, without parsing them. A missing file is read as empty. The
-    /// contents are leaked to make them `'static`.
-    pub fn open(path: &Path) -> io::Result<Self> {
+    /// Reads a lesson's files from the directory `path` with `read_text`, without parsing them. A missing file is read as
+    /// empty. The contents are leaked to make them `'static`.
+    pub fn open(path: &Path, read_text: fn(&Path) -> io::Result<String>) -> io::Result<Self> {
         // The lesson check reports a missing file, with a fix hint.
-        let read = |file: &str| match fs::read_to_string(path.join(file)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(io::Error::new(error.kind(), format!("{file}: {error}")))
-            }
-            text => Ok(text.unwrap_or_default()),
+        let read = |file: &str| match read_text(&path.join(file)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+            text => text,
         };
         let name = fs::canonicalize(path)?.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Ok(Self::of(name, [read("lesson.toml")?, read("en.md")?, read("quiz.toml")?]))

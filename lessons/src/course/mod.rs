@@ -178,12 +178,12 @@ pub fn modules() -> Vec<Module> {
     written.clone().unwrap_or_else(|| library::MODULES.iter().map(Module::compiled).collect())
 }
 
-/// Loads `course.toml` and the lessons that it lists from the directory `folder`. They replace the course and the
-/// lessons that are compiled into the program.
-pub fn open(folder: &Path) -> io::Result<()> {
-    let modules = read(&std::fs::read_to_string(folder.join("course.toml"))?).map_err(io::Error::other)?;
+/// Loads `course.toml` and the lessons that it lists from the directory `folder`, with `read_text`. They replace the
+/// course and the lessons that are compiled into the program.
+pub fn open(folder: &Path, read_text: fn(&Path) -> io::Result<String>) -> io::Result<()> {
+    let modules = read(&read_text(&folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
-        library::replace(library::LessonFiles::open(&lab_catalog::files::lesson_directory(folder, lesson))?);
+        library::replace(library::LessonFiles::open(&lesson_directory(folder, lesson), read_text)?);
     }
     *LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modules);
     Ok(())

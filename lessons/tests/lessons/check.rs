@@ -98,7 +98,8 @@ fn the_lessons_of_releases_still_load() {
     for path in tests.map(|entry| entry.unwrap().path()) {
         let name = path.file_name().unwrap().to_str().unwrap();
         let Some(release) = name.strip_prefix("kill-the-leader-") else { continue };
-        let files = LessonFiles { name: "kill-the-leader", ..LessonFiles::open(&path).unwrap() };
+        let files =
+            LessonFiles { name: "kill-the-leader", ..LessonFiles::open(&path, lab_catalog::files::read_text).unwrap() };
         let lesson = Lesson::read(&files).unwrap_or_else(|problems| panic!("{release}: {problems:?}"));
         assert_eq!(lesson.has_scenes(), !matches!(release, "0.1.0" | "0.2.0"), "{release}");
         assert!(!lesson.goals.is_empty(), "{release}");

@@ -12,4 +12,5 @@ pub(crate) mod origin;
 pub(crate) mod properties;
 pub mod random;
 pub(crate) mod remote;
+pub(crate) mod text;
 pub(crate) mod tls;

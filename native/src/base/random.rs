@@ -18,5 +18,5 @@ pub(crate) fn random_uuid() -> Uuid {
 pub(crate) fn random_secret() -> Secret {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).expect("the system has random bytes");
-    Secret::new(hex::encode(&bytes))
+    Secret::new(hex::encode(bytes))
 }

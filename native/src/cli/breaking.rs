@@ -15,7 +15,10 @@ use serde_json::json;
 
 use self::output::Input;
 use super::{Bootstrap, print};
-use crate::base::failure::{Failure, Outcome};
+use crate::base::{
+    failure::{Failure, Outcome},
+    text::decode,
+};
 
 #[derive(Debug, Args)]
 pub(super) struct BreakArgs {
@@ -118,7 +121,7 @@ fn read(args: &BreakArgs) -> Outcome<Input> {
     Ok(Input { names, reading })
 }
 
-/// Reads one byte past the limit at most, which is enough for the reader to reject the file.
+/// Reads only as much of a file beyond the limit as the reader needs to reject it.
 fn read_file(path: &Path) -> Outcome<String> {
     let failed = |why: &dyn std::fmt::Display| Failure::new(format!("cannot read {}: {why}", path.display()));
     let source: Box<dyn Read> = match path == Path::new("-") {
@@ -127,10 +130,8 @@ fn read_file(path: &Path) -> Outcome<String> {
     };
 
     let mut bytes = Vec::new();
-    source.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes).map_err(|why| failed(&why))?;
-    if bytes.contains(&0) {
-        return Err(failed(&"it is not UTF-8 text").next("If it is UTF-16, as PowerShell writes, save it as UTF-8."));
-    }
-    // A comment in another encoding does no harm, because every key and value that counts is ASCII.
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    // In UTF-16, the byte order mark and each ASCII character take two bytes.
+    source.take(2 * (MAX_BYTES as u64 + 2)).read_to_end(&mut bytes).map_err(|why| failed(&why))?;
+    // Every value that counts is ASCII, so the reader rejects one with a byte that is not text.
+    Ok(decode(&bytes).unchecked())
 }

@@ -10,7 +10,6 @@ mod site;
 
 use std::{
     env,
-    fmt::Display,
     fs::File,
     io::{self, ErrorKind, Read},
     path::{Path, PathBuf},
@@ -20,6 +19,7 @@ use std::{
 };
 
 use clap::{Args, Subcommand};
+use lab_common::decoded::NotText;
 use lab_lessons::{
     authoring::check::{self, Rules},
     course::{
@@ -41,7 +41,10 @@ use lab_sim::{
 use serde::Serialize;
 
 use crate::{
-    base::failure::{Failure, Outcome, While},
+    base::{
+        failure::{Failure, Outcome, While},
+        text::{Comments, decode},
+    },
     cluster::{http::Files, lesson::check::Report},
 };
 
@@ -230,17 +233,21 @@ fn read_exercise(directory: Option<&Path>, lesson: &Lesson) -> Result<Option<Exe
 
 /// Returns the content of `file` in `directory`, or `None` if it does not exist.
 fn read_optional(directory: &Path, file: &str) -> Result<Option<String>, String> {
-    let path = directory.join(file);
-    let unreadable = |error: &dyn Display| format!("{}:1: {error}; save it as a readable UTF-8 file", path.display());
+    read_file(&directory.join(file))
+}
+
+fn read_file(path: &Path) -> Result<Option<String>, String> {
+    let comments = if path.extension() == Some("md".as_ref()) { Comments::Markdown } else { Comments::Toml };
+    let not_text = |error: NotText| format!("{}:{}: {}", path.display(), error.line, NotText::ADVICE);
 
     let mut bytes = Vec::new();
-    match File::open(&path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)) {
+    match File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(unreadable(&error)),
+        Err(error) => Err(format!("{}:1: {error}; make it a readable file", path.display())),
         Ok(len) if len as u64 > MAX_FILE_BYTES => {
             Err(format!("{}:1: the file is larger than {} MiB; shorten it", path.display(), MAX_FILE_BYTES >> 20))
         }
-        Ok(_) => String::from_utf8(bytes).map(Some).map_err(|error| unreadable(&error)),
+        Ok(_) => decode(&bytes).checked(comments).map(Some).map_err(not_text),
     }
 }
 
@@ -368,15 +375,11 @@ fn with_path(problem: &str, name: &str, directory: &Path) -> String {
 
 /// Reads the lesson in `directory`. If it belongs to a course, that course is loaded too.
 fn open(directory: &Path) -> io::Result<LessonFiles> {
-    // `LessonFiles::open` has no size limit.
-    for file in ["lesson.toml", "en.md", "quiz.toml"] {
-        read_optional(directory, file).map_err(io::Error::other)?;
-    }
-
+    let read = |path: &Path| read_file(path).map_err(io::Error::other)?.ok_or_else(|| ErrorKind::NotFound.into());
     if let Some(root) = course::root_of(directory) {
-        course::open(&root)?;
+        course::open(&root, read)?;
     }
-    LessonFiles::open(directory)
+    LessonFiles::open(directory, read)
 }
 
 /// Returns the files of the lessons that `lesson check` should validate: those in `directories`, or else those of the

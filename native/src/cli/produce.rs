@@ -4,7 +4,7 @@
 //!
 //! - LF, CRLF or CR: Ends a line, as in Kafka's console producer. The last line needs no line break.
 //! - UTF-8 byte order mark at the start: Dropped.
-//! - UTF-16 text with a byte order mark: Rejected. Convert it with `iconv -f UTF-16 -t UTF-8`.
+//! - Any other byte: Stored as it is, because a record need not be text.
 //! - Blank line: A record with an empty value. With `--key-separator` it is invalid, unless only blank lines follow.
 //! - Line without the `--key-separator`: Invalid. The first separator in a line ends the key.
 //! - Line too long for `max.request.size` (1 MiB): Invalid.
@@ -209,9 +209,6 @@ struct Produce {
 
 impl ProduceCommand for Produce {
     fn parse(&mut self, line: Bytes, number: u64, out: &mut Out) -> Parsed {
-        if number == 1 && is_utf16(&line) {
-            return self.stop_at(1, "the input is UTF-16 text; convert it with `iconv -f UTF-16 -t UTF-8`");
-        }
         let is_blank = line.trim_ascii().is_empty();
         match self.parser.parse(line) {
             Ok(Some(record)) if self.blank_line.is_none() => return Parsed::Record(record),
@@ -297,12 +294,6 @@ impl Produce {
     fn line_of(&self, handle: u64) -> u64 {
         self.skipped.iter().fold(handle + 1, |line, skipped| line + u64::from(*skipped <= line))
     }
-}
-
-/// Whether the input looks like UTF-16: its first line starts with a byte order mark and an ASCII character. Splitting
-/// such text at single bytes would garble every record.
-fn is_utf16(first_line: &[u8]) -> bool {
-    matches!(first_line, [0xff, 0xfe, b' '..=b'~', 0, ..] | [0xfe, 0xff, 0, b' '..=b'~', ..])
 }
 
 fn bytes(argument: &OsString) -> Bytes {

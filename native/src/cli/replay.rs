@@ -19,7 +19,10 @@ use super::{
     link::{warn_of_other_release, with_tilde},
     print, simulate,
 };
-use crate::base::failure::{Failure, Outcome, While};
+use crate::base::{
+    failure::{Failure, Outcome, While},
+    text::{Comments, decode},
+};
 
 /// The most bytes that are read as a link, which is more than a valid one has.
 const MAX_LINK_FILE_BYTES: u64 = 4 << 20;
@@ -127,9 +130,9 @@ fn session(bytes: &[u8], as_json: bool) -> Outcome<String> {
         Failure::new(format!("the input is neither a session nor a recording: {why}"))
             .next("A session is what the page's Share button copies; `kafka-lab up --record` writes recordings.")
     };
-    let text = std::str::from_utf8(bytes).map_err(|_| no_session("it is not text".into()))?;
+    let text = decode(bytes).checked(Comments::None).map_err(|error| no_session(error.to_string()))?;
     // Accept a full page URL: the session follows `#s=`.
-    let text = text.trim_start_matches('\u{feff}').trim().rsplit("#s=").next().unwrap_or_default();
+    let text = text.trim().rsplit("#s=").next().unwrap_or_default();
     if text.contains("#scenario=") {
         return Err(no_session("the address names only a scenario; run it with `kafka-lab sim --scenario`".into()));
     }

@@ -4,7 +4,10 @@ use lab_common::spelling;
 use lab_grader::Challenge;
 use serde::Deserialize;
 
-use crate::base::failure::{Failure, Outcome};
+use crate::base::{
+    failure::{Failure, Outcome},
+    text::decode,
+};
 
 #[derive(rust_embed::RustEmbed)]
 #[folder = "../lessons/challenges"]
@@ -28,7 +31,7 @@ pub(crate) struct Starter {
 }
 
 fn text(path: &str) -> Option<String> {
-    Files::get(path).map(|file| String::from_utf8_lossy(&file.data).into())
+    Files::get(path).map(|file| decode(&file.data).unchecked())
 }
 
 /// Returns all challenges, in the order in which to solve them.

@@ -18,6 +18,7 @@ use lab_formats::{
 
 use crate::base::{
     failure::{Failure, Outcome, While},
+    text::Comments,
     tls,
 };
 
@@ -266,14 +267,14 @@ pub(crate) fn format_of_extension(file: &Path) -> Option<Format> {
 
 impl<'a> Source<'a> {
     fn read(self, file: &Path) -> Outcome<String> {
-        let text = match self {
+        match self {
             Self::Disk(_) => {
-                let reading = || format!("cannot read {}", file.display());
-                String::from_utf8(tls::read_file(file).doing(reading)?).doing(reading)?
+                tls::read_text(file, Comments::Slashes).doing(|| format!("cannot read {}", file.display()))
             }
-            Self::Given(_) => self.given(file).ok_or_else(|| Failure::usage("no schema file is chosen"))?.text.clone(),
-        };
-        Ok(text.trim_start_matches('\u{feff}').to_owned())
+            Self::Given(_) => {
+                Ok(self.given(file).ok_or_else(|| Failure::usage("no schema file is chosen"))?.text.clone())
+            }
+        }
     }
 
     /// Returns the files in `directory` that are small enough to be schemas.

@@ -37,7 +37,8 @@ pub fn lesson_command(directory: &Path, args: &[&str]) {
 }
 
 pub fn read_lesson(directory: &Path) -> Lesson {
-    Lesson::read(&LessonFiles::open(directory).unwrap()).unwrap_or_else(|mistakes| panic!("{mistakes:#?}"))
+    Lesson::read(&LessonFiles::open(directory, lab_catalog::files::read_text).unwrap())
+        .unwrap_or_else(|mistakes| panic!("{mistakes:#?}"))
 }
 
 /// Serves the files of `site` below `/kafka/`, as a static web host would. Returns the scheme and host.

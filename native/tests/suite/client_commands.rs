@@ -126,7 +126,8 @@ fn produce_takes_bytes_and_names_a_bad_line() {
         cli.text(&format!("topics create {topic} --partitions 1"));
     }
     cli.ok("produce bytes", b"\xef\xbb\xbfcaf\xe9\r\n\x1b\0\r\rlast");
-    assert_eq!(cli.ok("consume bytes --exit", b""), b"caf\xe9\n\x1b\0\n\nlast\n");
+    cli.ok("produce bytes", b"\xff\xfea\0");
+    assert_eq!(cli.ok("consume bytes --exit", b""), b"caf\xe9\n\x1b\0\n\nlast\n\xff\xfea\0\n");
 
     cli.ok("produce keys --key-separator ::", b"\xff::a::b\r\n\r\n \n");
     let record = cli.json("consume keys --exit");
@@ -137,7 +138,6 @@ fn produce_takes_bytes_and_names_a_bad_line() {
     cli.fails(keyed, b"c:3\n\x1b[2J\nd:x\n", &["line 2: no key separator", "1 record(s) stored"]);
     let too_long = [b"d:4\ne:", &vec![b'x'; 2 << 20][..], b"\nf:x\n"].concat();
     cli.fails(keyed, &too_long, &["line 2", "max.request.size", "1 record(s) stored"]);
-    cli.fails(keyed, b"\xff\xfea\0:\0x\0\n\0", &["UTF-16", "0 record(s) stored"]);
     let endless = cli.command(keyed).stdin(File::open("/dev/zero").unwrap()).output().unwrap();
     assert!(stderr(&endless).contains("line 1: the record is larger"), "{}", stderr(&endless));
     assert_eq!(cli.text("consume bad --exit"), "1\n2\n3\n4\n");

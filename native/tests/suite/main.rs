@@ -27,6 +27,7 @@ mod configuration;
 mod dev;
 mod directories;
 mod dynamic_quorum;
+mod encodings;
 mod error_pages;
 mod failures;
 mod hosts_and_brokers;

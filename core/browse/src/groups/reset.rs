@@ -44,7 +44,7 @@ pub enum Target {
         others: usize,
     },
     /// The offsets in a file of Kafka's CSV format, whichever topic is selected.
-    File(Vec<u8>),
+    File(String),
 }
 
 /// The offsets that a reset commits.

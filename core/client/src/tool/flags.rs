@@ -71,7 +71,7 @@ pub(super) struct Flags {
     /// tool takes more than one.
     pub json: json::Document,
     /// The content of the file that `--from-file` names.
-    pub offsets_csv: Vec<u8>,
+    pub offsets_csv: String,
     /// The user's answers to the tool's questions so far, with `true` for yes.
     pub answers: Vec<bool>,
 }

@@ -10,8 +10,8 @@ use super::ToolConfig;
 /// The environment of a command-line tool: it reads files and resolves bootstrap addresses. Its errors are complete
 /// messages, ready to print.
 pub trait Host {
-    /// Returns the contents of the file at `path`, or an error message for the user.
-    fn read(&self, path: &str) -> Result<Vec<u8>, String>;
+    /// Returns the text of the file at `path`, or an error message for the user.
+    fn read(&self, path: &str) -> Result<String, String>;
 
     /// Reads the file at `path` in the format of `java.util.Properties`, and returns its (key, value) pairs in order.
     fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String>;
@@ -35,8 +35,7 @@ pub trait Host {
         let Some(url) = client.get(TOKEN_URL) else { return Ok(None) };
         let path =
             file_path(url.trim()).ok_or("This console cannot fetch a token. Run `kafka-lab tool` in a shell.")?;
-        let text = String::from_utf8(self.read(path)?).map_err(|_| format!("The token in {path} is not UTF-8 text"))?;
-        Ok(Some(Secret::new(text)))
+        Ok(Some(Secret::new(self.read(path)?)))
     }
 
     /// Prepares the driver for connections with the client's `security.protocol` and `ssl.*` properties. It is called
@@ -62,7 +61,7 @@ pub(super) struct Console<'a> {
 const USUAL_PORTS: [&str; 3] = ["9092", "9093", "9094"];
 
 impl Host for Console<'_> {
-    fn read(&self, path: &str) -> Result<Vec<u8>, String> {
+    fn read(&self, path: &str) -> Result<String, String> {
         Err(format!(
             "Cannot read {path}: this console has no files. Write JSON in its place, in single quotes, or use `kafka-lab tool`."
         ))

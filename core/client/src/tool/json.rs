@@ -1,8 +1,6 @@
 //! The JSON documents that list partitions: `{"version": 1, "partitions": [{"topic": "orders", "partition": 0, ...}]}`. Types
 //! are strict and unknown fields are ignored, as in Kafka (`org.apache.kafka.server.util.json.DecodeJson`).
 
-use std::borrow::Cow;
-
 use lab_common::{id::TopicPartition, sorted::SortedSet};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -43,19 +41,19 @@ struct Partitions<T> {
 impl Document {
     /// Loads the JSON document that a flag's `argument` specifies. If the argument starts with `{`, it is the JSON
     /// itself. Otherwise it is the name of a file, which is read through `host`.
-    pub(super) fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
+    pub fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
+        // With `"$(cat FILE)"`, the shell passes on the file's byte order mark.
         let inline = argument.trim_start_matches('\u{feff}');
         if inline.trim_start().starts_with('{') {
             return Ok(Self { origin: "the argument".into(), text: inline.into() });
         }
-        let bytes = host.read(argument)?;
-        let text = decode(&bytes).map_err(|why| format!("Invalid JSON in {argument}: {why}"))?;
+        let text = host.read(argument)?;
         if text.matches('{').count() > MAX_OBJECTS || text.matches([',', '[']).count() > MAX_VALUES {
             return Err(format!(
                 "{argument} has more than {MAX_OBJECTS} objects or {MAX_VALUES} values. Split the file."
             ));
         }
-        Ok(Self { origin: argument.into(), text: text.trim_start_matches('\u{feff}').into() })
+        Ok(Self { origin: argument.into(), text })
     }
 
     /// Parses the document's `partitions` array into entries of type `T`. Fails if the JSON is invalid, its `version`
@@ -121,20 +119,4 @@ impl Document {
 /// Quotes and escapes `text` as a JSON string.
 pub(super) fn quoted(text: &str) -> String {
     Value::from(text).to_string()
-}
-
-/// Decodes a file as UTF-8, or as UTF-16 if it has a UTF-16 byte order mark. Windows PowerShell writes such files.
-pub(super) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, String> {
-    let unit: fn([u8; 2]) -> u16 = match bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => {
-            let text = std::str::from_utf8(bytes);
-            return text.map(Cow::Borrowed).map_err(|error| format!("byte {} is not UTF-8", error.valid_up_to() + 1));
-        }
-    };
-    let units: Vec<u16> = bytes.as_chunks().0.iter().map(|&pair| unit(pair)).collect();
-    String::from_utf16(&units)
-        .map(Cow::Owned)
-        .map_err(|_| "the file has a UTF-16 byte order mark but is not UTF-16".into())
 }

@@ -11,9 +11,6 @@ pub(super) fn read(text: &str) -> Result<Value, String> {
     if text.len() > MAX_BYTES {
         return Err(format!("the schema has {} bytes, and the limit is {MAX_BYTES}", text.len()));
     }
-    if text.starts_with('\u{feff}') {
-        return Err("the schema starts with a byte order mark; save it as UTF-8 without one".into());
-    }
     let blanked = blank_comments(text);
     let value = serde_json::from_slice(&blanked).map_err(|error| match error.to_string() {
         why if why.starts_with("recursion limit") => "the schema's JSON is nested more than 127 levels deep".into(),

@@ -57,7 +57,7 @@ pub(crate) fn read_file(draft: &mut Draft, index: usize, file: &File) -> Result<
         return Err(draft.error(1, &text));
     }
     if file.text.contains('\0') {
-        return Err(draft.error(1, "The file is encoded as UTF-16 or is not text. Save it as UTF-8."));
+        return Err(draft.error(1, "The file is not text. Save it as UTF-8."));
     }
 
     let text = normalize(file.text);
@@ -135,7 +135,7 @@ fn read_document(
         }
         root.pairs()
     } else {
-        let entries = java_properties::entries(text.as_bytes()).into_iter();
+        let entries = java_properties::entries(&text).into_iter();
         entries
             .map(|entry| without_shell(Pair { key: entry.key, value: entry.value, line: offset + entry.line }))
             .collect()

@@ -412,7 +412,7 @@ pub(crate) const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Configuration,
-        "A node without the controller role may omit controller.listener.names, and unescaped UTF-8 in server.properties is read as UTF-8. Kafka requires the key, and reads the file as ISO-8859-1. A listener on localhost binds both 127.0.0.1 and ::1, whereas Kafka binds only the first. On such a listener, an ACL or quota for either address covers both. That includes a listener on 0.0.0.0, and one on 127.0.0.1 in a local cluster.",
+        "A node without the controller role may omit controller.listener.names, and server.properties is read as UTF-8, or as UTF-16 after a byte order mark. Kafka requires the key, and reads the file as ISO-8859-1. A listener on localhost binds both 127.0.0.1 and ::1, whereas Kafka binds only the first. On such a listener, an ACL or quota for either address covers both. That includes a listener on 0.0.0.0, and one on 127.0.0.1 in a local cluster.",
     ),
     not_built(
         Area::Configuration,

@@ -33,6 +33,7 @@ pub(super) fn read(text: &str, directory: &str, is_prose: &dyn Fn(&str, &str) ->
 
 fn normalize(text: &str) -> String {
     let mut normal = String::new();
+    // The built-in files are embedded as they were saved, without decoding.
     for line in text.trim_start_matches('\u{feff}').lines() {
         // On some keyboards, the modifier for `#` also turns the next space into a no-break space.
         normal += &line.trim_end_matches('\r').replace('\r', "\n").replace("#\u{a0}", "# ");

@@ -121,7 +121,7 @@ fn the_lesson_belongs_to_the_outcome() {
 
 #[test]
 fn a_kind_needs_an_action_and_an_observation() {
-    let files = LessonFiles::open(&path("cluster-quiz")).unwrap();
+    let files = LessonFiles::open(&path("cluster-quiz"), lab_catalog::files::read_text).unwrap();
     for key in ["do = ", "cluster.observed = "] {
         let quiz = files.quiz.replacen(key, "# ", 1).leak();
         let errors = Lesson::read(&LessonFiles { name: NAME, quiz, ..files }).unwrap_err();

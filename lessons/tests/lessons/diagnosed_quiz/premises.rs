@@ -116,7 +116,7 @@ fn every_premise_is_true_on_every_built_in_scenario() {
 
 #[test]
 fn a_question_that_names_a_group_must_state_its_premise() {
-    let files = LessonFiles::open(&path("cluster-quiz")).unwrap();
+    let files = LessonFiles::open(&path("cluster-quiz"), lab_catalog::files::read_text).unwrap();
     for key in ["cluster.groups = ", "cluster.roles = "] {
         let quiz = files.quiz.replacen(key, "# ", 1).leak();
         let errors = Lesson::read(&LessonFiles { name: NAME, quiz, ..files }).unwrap_err();

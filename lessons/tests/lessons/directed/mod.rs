@@ -262,7 +262,7 @@ fn the_directed_lessons_of_releases_still_play() {
 
 /// Asserts that the lesson in `directory` loads, and that its pictures, predictions and tries agree with its texts.
 fn assert_plays(directory: &Path) {
-    let files = LessonFiles::open(directory).unwrap();
+    let files = LessonFiles::open(directory, lab_catalog::files::read_text).unwrap();
     let lesson = Lesson::read(&files).unwrap_or_else(|mistakes| panic!("{directory:?}: {mistakes:#?}"));
     assert!(step::is_directed(&lesson), "{directory:?}");
     if !ALWAYS_PLAYED.contains(&files.name) && std::env::var_os("LAB_FULL").is_none() {

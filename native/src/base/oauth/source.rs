@@ -14,7 +14,8 @@ use lab_protocol::security::{Secret, SecretSource};
 
 use crate::base::{
     driver::throttle::{self, Category},
-    tls::read_file,
+    text::Comments,
+    tls::read_text,
 };
 
 /// The limits on the unknown key IDs that are remembered, so that each causes one fetch a minute (Kafka:
@@ -42,9 +43,7 @@ struct File {
 
 impl File {
     fn read(&self) -> Result<Secret, String> {
-        let bytes = read_file(&self.path);
-        let parsed =
-            bytes.and_then(|bytes| (self.parse)(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}')));
+        let parsed = read_text(&self.path, Comments::None).and_then(|text| (self.parse)(&text));
         parsed.map_err(|why| format!("cannot read {}: {why}", self.path))
     }
 }

@@ -13,7 +13,7 @@ use lab_protocol::security::{
     jaas::{self, LoginModule},
 };
 
-use crate::base::{java_options::JavaOptions, tls::read_file};
+use crate::base::{java_options::JavaOptions, text::Comments, tls::read_text};
 
 const PROPERTY: &str = "java.security.auth.login.config";
 
@@ -29,11 +29,7 @@ impl<'a> JaasFile<'a> {
         // A second `=` tells Java to read no other file.
         let Some(named) = java.get(PROPERTY).map(|named| named.trim_start_matches('=')) else { return Ok(None) };
         let path = file_path(named).unwrap_or(named);
-        let text = read_file(path).and_then(|bytes| {
-            let text = Some(String::from_utf8_lossy(&bytes).into_owned()).filter(|text| !text.contains('\0'));
-            text.ok_or_else(|| "it is UTF-16 or not text. Save it as UTF-8".to_owned())
-        });
-        let sections = text.and_then(|text| jaas::parse_file(text.trim_start_matches('\u{feff}')));
+        let sections = read_text(path, Comments::Slashes).and_then(|text| jaas::parse_file(&text));
         let sections = sections.map_err(|why| format!("cannot read the JAAS file {path} (KAFKA_OPTS): {why}"))?;
         Ok(Some(Self { path, java, sections }))
     }
@@ -65,10 +61,6 @@ impl<'a> JaasFile<'a> {
         let mut text = format!("{class} required");
         for (key, value) in options {
             text += &format!(" {}={}", jaas::quote(key), jaas::quote(&self.expand(value.expose())?));
-        }
-        // A comment may be in another encoding, but a password would become a different one.
-        if text.contains(char::REPLACEMENT_CHARACTER) {
-            return Err("an option is not UTF-8 text".into());
         }
         Ok(Secret::new(text + ";"))
     }
@@ -116,7 +108,6 @@ mod tests {
             ("KafkaClient { PLAIN required; };", "has no section a.KafkaServer or KafkaServer"),
             ("KafkaServer { PLAIN required; com.sun.Krb5LoginModule required; };", "com.sun.Krb5LoginModule is not"),
             ("KafkaServer { PLAIN required user_a=\"${hunter2}\"; };", "placeholder"),
-            ("KafkaServer { PLAIN required user_a=\"hunter2\u{fffd}\"; };", "not UTF-8"),
         ] {
             let error = entry(text, Mechanism::Plain).unwrap_err();
             assert!(error.contains(cause) && !error.contains("hunter2"), "{text}: {error}");

@@ -86,15 +86,15 @@ fn bad(key: &str, value: &str, allowed: impl Into<String>) -> BadValue {
 
 /// Parses a Java properties file into key-value pairs, with trimmed values. The last value of a repeated key wins. A
 /// malformed `\u` escape is kept as written.
-pub(crate) fn parse(text: &str) -> Vec<(String, String)> {
-    let pairs = java::pairs(java::entries(text.as_bytes()));
+pub fn parse(text: &str) -> Vec<(String, String)> {
+    let pairs = java::pairs(java::entries(text));
     pairs.into_iter().map(|(key, text)| (key, value::trim(&text).to_owned())).collect()
 }
 
-/// Returns a warning for each value in the properties file `bytes` that contains unescaped UTF-8, which Apache Kafka
+/// Returns a warning for each value in the properties file `text` that contains unescaped UTF-8, which Apache Kafka
 /// would read as ISO-8859-1.
-pub(crate) fn encoding_warnings(bytes: &[u8]) -> impl Iterator<Item = String> {
-    java::entries(bytes).into_iter().filter(|entry| entry.raw_utf8).map(|entry| {
+pub(crate) fn encoding_warnings(text: &str) -> impl Iterator<Item = String> {
+    java::entries(text).into_iter().filter(|entry| entry.is_unescaped).map(|entry| {
         let advice = "write non-ASCII characters as \\uXXXX if both read this file";
         format!("{} is read as UTF-8, but Apache Kafka would read it as ISO-8859-1: {advice}", entry.key)
     })

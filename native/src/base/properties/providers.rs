@@ -10,7 +10,10 @@ use lab_protocol::config::value;
 use regex_lite::Regex;
 
 use super::{BadValue, java, security};
-use crate::base::tls::read_file;
+use crate::base::{
+    text::{Comments, decode},
+    tls::read_file,
+};
 
 pub(super) const PROVIDERS: &str = "config.providers";
 const PACKAGE: &str = "org.apache.kafka.common.config.provider.";
@@ -159,13 +162,15 @@ impl Provider {
             }
             _ if path.is_empty() => Err("write ${PROVIDER:PATH:KEY}".into()),
             Self::File(allowed) => {
-                let pairs = java::load(&read(&allowed.check(path)?)?).map_err(|error| error.to_string())?;
+                let pairs = java::load(&decode(&read(&allowed.check(path)?)?).unchecked())
+                    .map_err(|error| error.to_string())?;
                 let found = pairs.into_iter().find(|(key, _)| key == name);
                 found.map(|(_, text)| text).ok_or_else(|| "the file has no such key".into())
             }
             Self::Directory(_) if name.contains('/') => Err("the key must be a file name, without a slash".into()),
-            Self::Directory(allowed) => String::from_utf8(read(&allowed.check(path)?.join(name))?)
-                .map_err(|_| "the file is not UTF-8 text".into()),
+            Self::Directory(allowed) => decode(&read(&allowed.check(path)?.join(name))?)
+                .checked(Comments::None)
+                .map_err(|error| error.to_string()),
         }
     }
 }

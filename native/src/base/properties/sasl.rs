@@ -10,7 +10,8 @@ use lab_protocol::security::{
 use super::{ServerConfig, environment::Environment, jaas_file::JaasFile};
 use crate::base::{
     oauth::{Keys, Settings, Token},
-    tls::read_file,
+    text::Comments,
+    tls::read_text,
 };
 
 /// A mechanism that a node serves on a listener, or with which it logs in to that listener on other nodes.
@@ -99,8 +100,8 @@ pub(super) fn check_oauth(config: &mut ServerConfig, environment: &Environment) 
         if let Some((url, path)) = settings.get(JWKS_URL).and_then(|url| Some((url, file_path(url)?)))
             && !one.logs_in
         {
-            let bytes = read_file(path).map_err(|why| format!("cannot read {JWKS_URL}={url}: {why}"))?;
-            config.node.jwks.insert(url.into(), String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').into());
+            let keys = read_text(path, Comments::None).map_err(|why| format!("cannot read {JWKS_URL}={url}: {why}"))?;
+            config.node.jwks.insert(url.into(), keys);
         }
         config.node.oauth.insert(one.key(one.url_key()), Secret::default());
     }

@@ -6,6 +6,7 @@ use std::path::Path;
 use super::{environment::Variable, java};
 use crate::base::{
     failure::{Failure, Outcome},
+    text::{Comments, decode},
     tls::read_file,
 };
 
@@ -65,9 +66,7 @@ fn read(dir: &Path, file: &str, key: &str) -> Result<String, String> {
     if is_store {
         return Ok(path.display().to_string());
     }
+    let text = decode(&bytes).checked(Comments::None).map_err(|why| format!("cannot read {named}: {why}"))?;
     // The image writes the password into server.properties, where Java processes its backslashes.
-    let text = String::from_utf8(bytes).ok();
-    let password =
-        text.and_then(|text| java::value(text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])));
-    password.ok_or_else(|| format!("{named} is not UTF-8 text, or has a malformed \\u escape"))
+    java::value(text.trim_end_matches(['\r', '\n'])).ok_or_else(|| format!("{named} has a malformed \\u escape"))
 }

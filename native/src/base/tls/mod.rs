@@ -42,7 +42,7 @@ pub(crate) use self::{
     errors::{CLOSED_BY_SERVER, SERVER_USES_TLS, explain},
     listener::{ListenerTls, NodeTls},
     settings::{Properties, Settings},
-    store::read_file,
+    store::{read_file, read_text},
 };
 
 /// The client side of TLS: the trusted certificates, and the client's own certificate if it has one.

@@ -14,7 +14,10 @@ use rustls::{
 use x509_parser::oid_registry::OID_NIST_EC_P521;
 
 use super::{Settings, certificate, der, jks};
-use crate::base::java_options::JavaOptions;
+use crate::base::{
+    java_options::JavaOptions,
+    text::{Comments, decode},
+};
 
 /// The size limit for a store, so that naming a device or a log segment by mistake does not exhaust memory.
 const MAX_FILE_BYTES: u64 = 16 << 20;
@@ -47,6 +50,11 @@ pub(crate) fn read_file(path: impl AsRef<Path>) -> Result<Vec<u8>, String> {
     }
 }
 
+/// Like [`read_file`], for text in a format with these `comments`.
+pub(crate) fn read_text(path: impl AsRef<Path>, comments: Comments) -> Result<String, String> {
+    decode(&read_file(path)?).checked(comments).map_err(|error| error.to_string())
+}
+
 /// Returns the certificates to trust if there is no trust store: those of `javax.net.ssl.trustStore` in `KAFKA_OPTS`, or
 /// else the system's authorities, which take the place of Java's `cacerts`.
 pub(super) fn default_certificates() -> Result<Certificates, String> {
@@ -57,7 +65,7 @@ pub(super) fn default_certificates() -> Result<Certificates, String> {
         return read.map_err(|why| format!("cannot load -Djavax.net.ssl.trustStore={path} of KAFKA_OPTS: {why}"));
     }
     let paths = std::env::var("SSL_CERT_FILE").map_or(SYSTEM_BUNDLES.map(String::from).into(), |path| vec![path]);
-    let read = |path| pem_certificates(&String::from_utf8_lossy(&read_file(path).ok()?)).ok();
+    let read = |path| pem_certificates(&read_text(path, Comments::Pem).ok()?).ok();
     Ok(paths.iter().find_map(read).unwrap_or_default())
 }
 
@@ -81,10 +89,10 @@ fn key_store(settings: &Settings) -> Result<Option<CertifiedKey>, String> {
         (None, None, None) if password.is_none() => Ok(None),
         (None, None, None) => Err("ssl.keystore.password is set, but ssl.keystore.location is not".into()),
         (None, None, Some(path)) => {
-            let read = read_file(path).and_then(|bytes| match is_pem {
-                true => pem_key_and_chain(&String::from_utf8_lossy(&bytes), key_password),
-                false => binary_key_and_chain(&bytes, password, key_password),
-            });
+            let read = match is_pem {
+                true => read_text(path, Comments::Pem).and_then(|text| pem_key_and_chain(&text, key_password)),
+                false => read_file(path).and_then(|bytes| binary_key_and_chain(&bytes, password, key_password)),
+            };
             read.and_then(identity).map(Some).map_err(|why| format!("cannot load ssl.keystore.location={path}: {why}"))
         }
         (Some(_), None, _) | (None, Some(_), _) => {
@@ -116,10 +124,10 @@ fn trust_store(settings: &Settings) -> Result<Option<Certificates>, String> {
             pem_certificates(text).map(Some).map_err(|why| format!("cannot load ssl.truststore.certificates: {why}"))
         }
         (None, Some(path)) => {
-            let read = read_file(path).and_then(|bytes| match is_pem {
-                true => pem_certificates(&String::from_utf8_lossy(&bytes)),
-                false => binary_certificates(&bytes, password),
-            });
+            let read = match is_pem {
+                true => read_text(path, Comments::Pem).and_then(|text| pem_certificates(&text)),
+                false => read_file(path).and_then(|bytes| binary_certificates(&bytes, password)),
+            };
             read.map(Some).map_err(|why| format!("cannot load ssl.truststore.location={path}: {why}"))
         }
     }
@@ -234,7 +242,7 @@ fn binary_certificates(bytes: &[u8], password: Option<&str>) -> Result<Certifica
 
 /// Decrypts a PKCS12 store. `store` is the start of its keys, such as `ssl.keystore`.
 fn pkcs12(bytes: &[u8], password: Option<&str>, store: &str) -> Result<Pkcs12Archive, String> {
-    if pem_blocks(&String::from_utf8_lossy(bytes)).next().is_some() {
+    if pem_blocks(&decode(bytes).unchecked()).next().is_some() {
         return Err(format!("it is a PEM file: set {store}.type=PEM"));
     }
     Pkcs12Archive::from_pkcs12(bytes, password.unwrap_or_default()).map_err(|error| match error {

@@ -19,6 +19,7 @@ use crate::{
     base::{
         clock::Clock,
         failure::{Failure, Outcome, While},
+        text::{Comments, decode},
     },
     cli::{Bootstrap, consume::offset, print},
     client::{
@@ -127,7 +128,7 @@ pub(super) fn export(bootstrap: &Bootstrap, names: &[String]) -> Outcome {
 
 pub(super) fn restore(args: &RestoreArgs) -> Outcome {
     let only_group = args.groups.first().filter(|_| args.groups.len() == 1).map(String::as_str);
-    let file = read(&args.from_file).and_then(|bytes| OffsetsFile::parse(&bytes, only_group).map_err(io::Error::other));
+    let file = read(&args.from_file).and_then(|text| OffsetsFile::parse(&text, only_group).map_err(io::Error::other));
     let file = file.doing(|| format!("cannot read offsets from {}", args.from_file.display()))?;
     let cluster = &mut connect(&args.apply.bootstrap.target()?);
     let plans: Vec<Plan> =
@@ -135,14 +136,14 @@ pub(super) fn restore(args: &RestoreArgs) -> Outcome {
     args.apply.run(cluster, &plans)
 }
 
-pub(super) fn read(path: &Path) -> io::Result<Vec<u8>> {
+pub(super) fn read(path: &Path) -> io::Result<String> {
     let source: Box<dyn Read> =
         if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
     let mut bytes = Vec::new();
     if source.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)? as u64 > MAX_FILE_BYTES {
         return Err(io::Error::other(format!("it is larger than {} MiB", MAX_FILE_BYTES >> 20)));
     }
-    Ok(bytes)
+    decode(&bytes).checked(Comments::None).map_err(io::Error::other)
 }
 
 impl ApplyArgs {

@@ -1,6 +1,6 @@
 //! `groups seek`. It is no alias of `reset-offsets`, because rpk's `--to` reads a number as a time, not as an offset.
 
-use std::{collections::BTreeSet, io, path::PathBuf};
+use std::{collections::BTreeSet, path::PathBuf};
 
 use clap::{ArgGroup, Args};
 use lab_browse::groups::Plan;
@@ -69,8 +69,8 @@ pub(super) fn run(args: &SeekArgs) -> Outcome {
         }
         (.., file) => {
             let file = file.as_ref().expect("one of them is required");
-            let text = read(file).and_then(|bytes| String::from_utf8(bytes).map_err(io::Error::other));
-            args.plan_lines(cluster, &text.doing(|| format!("cannot read offsets from {}", file.display()))?)?
+            let text = read(file).doing(|| format!("cannot read offsets from {}", file.display()))?;
+            args.plan_lines(cluster, &text)?
         }
     };
     args.apply.run(cluster, &[plan])
@@ -107,7 +107,7 @@ impl SeekArgs {
         // One string holds all rows, because a string for each would take many times the size of the file.
         let mut csv = String::new();
         let mut missing = BTreeSet::from_iter(self.topics.iter().map(String::as_str));
-        for line in lines.trim_start_matches('\u{feff}').lines() {
+        for line in lines.lines() {
             let mut fields = line.split([' ', '\t', ',']).filter(|it| !it.is_empty());
             if let Some(topic) = fields.next()
                 && (self.topics.is_empty() || self.topics.iter().any(|it| it == topic))
@@ -123,7 +123,7 @@ impl SeekArgs {
             return Err(Failure::usage(format!("there is no offset to copy for topic {topic}")));
         }
 
-        let file = OffsetsFile::parse(csv.as_bytes(), Some(&self.group));
+        let file = OffsetsFile::parse(&csv, Some(&self.group));
         reset::plan_restore(cluster, &self.group, &file.doing(|| "cannot read the offsets".into())?)
     }
 }

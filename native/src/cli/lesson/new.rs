@@ -11,7 +11,10 @@ use lab_lessons::authoring::from_session::{self, StarterFiles};
 use lab_sim::sim::{Session, timeline::Timeline, unescape};
 
 use crate::{
-    base::failure::{Failure, Outcome, While},
+    base::{
+        failure::{Failure, Outcome, While},
+        text::{Comments, decode},
+    },
     cli::link::{warn_of_other_release, with_tilde},
 };
 
@@ -46,14 +49,16 @@ pub(super) fn run(directory: &Path, link: Option<&str>) -> Outcome {
 
 /// Returns the texts of `FILES` for the session that `link` opens. The link `-` is read from standard input.
 fn from_link(link: &str) -> Outcome<[String; 2]> {
-    let mut text = String::new();
-    if link == "-" {
-        io::stdin().take(MAX_INPUT_BYTES).read_to_string(&mut text).doing(|| "cannot read the link".to_owned())?;
+    let text = if link == "-" {
+        let reading = || "cannot read the link".to_owned();
+        let mut bytes = Vec::new();
+        io::stdin().take(MAX_INPUT_BYTES).read_to_end(&mut bytes).doing(reading)?;
+        decode(&bytes).checked(Comments::None).doing(reading)?
     } else {
-        text.push_str(link);
-    }
+        link.to_owned()
+    };
 
-    let session = session(text.trim_start_matches('\u{feff}').trim()).map_err(|why| {
+    let session = session(text.trim()).map_err(|why| {
         let next = "Press Share in the Sandbox, and put the whole link in single quotes.";
         Failure::new(format!("--from is not a shared session: {why}")).next(next).escaped()
     })?;

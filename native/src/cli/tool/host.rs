@@ -9,6 +9,7 @@ use lab_protocol::security::{Secret, SecurityProtocol};
 use crate::{
     base::{
         properties,
+        text::{Comments, Decoded, decode},
         tls::{Connector, Properties},
     },
     cli::{Bootstrap, selection},
@@ -28,18 +29,22 @@ pub(super) struct System<'a> {
     pub(super) tls: RefCell<Option<Connector>>,
 }
 
+fn read_file(path: &str) -> Result<Decoded, String> {
+    let mut bytes = Vec::new();
+    match File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)) {
+        Ok(len) if len as u64 <= MAX_FILE_BYTES => Ok(decode(&bytes)),
+        Ok(_) => Err(format!("Cannot read {path}: it is larger than {} MiB", MAX_FILE_BYTES >> 20)),
+        Err(error) => Err(format!("Cannot read {path}: {error}")),
+    }
+}
+
 impl Host for System<'_> {
-    fn read(&self, path: &str) -> Result<Vec<u8>, String> {
-        let mut bytes = Vec::new();
-        match File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)) {
-            Ok(len) if len as u64 <= MAX_FILE_BYTES => Ok(bytes),
-            Ok(_) => Err(format!("Cannot read {path}: it is larger than {} MiB", MAX_FILE_BYTES >> 20)),
-            Err(error) => Err(format!("Cannot read {path}: {error}")),
-        }
+    fn read(&self, path: &str) -> Result<String, String> {
+        read_file(path)?.checked(Comments::None).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
     fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String> {
-        properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
+        properties::load(&read_file(path)?.unchecked()).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
     fn resolve(&self, client: Vec<(String, String)>) -> Result<Vec<(String, String)>, String> {

@@ -4,7 +4,10 @@ use std::path::Path;
 
 use lab_protocol::security::SecurityProtocol;
 
-use crate::base::tls::{Properties, read_file};
+use crate::base::{
+    text::Comments,
+    tls::{Properties, read_text},
+};
 
 const RPK_KEYS: [&str; 6] = ["user", "pass", "tls.enabled", "tls.ca", "tls.cert", "tls.key"];
 
@@ -65,6 +68,5 @@ fn imply_protocol(properties: &mut Properties, implies_sasl: bool, implies_tls: 
 }
 
 fn read_pem(key: &str, path: &str) -> Result<String, String> {
-    let bytes = read_file(Path::new(path)).map_err(|why| format!("{key}: {why}"))?;
-    String::from_utf8(bytes).map_err(|_| format!("{key}: {path} is not a PEM file"))
+    read_text(Path::new(path), Comments::Pem).map_err(|why| format!("{key}: {why}"))
 }

@@ -12,6 +12,7 @@ use crate::base::{
     java_options::JavaOptions,
     oauth,
     properties::{self, JaasFile, providers::Resolved},
+    text::decode,
     tls::{Connector, Properties, Settings, read_file},
 };
 
@@ -138,7 +139,7 @@ pub(crate) fn bootstrap_in(path: &Path) -> Option<String> {
 }
 
 fn read_client_file(path: &Path) -> Result<Resolved, String> {
-    let pairs = properties::load(&read_file(path)?).map_err(|error| error.to_string())?;
+    let pairs = properties::load(&decode(&read_file(path)?).unchecked()).map_err(|error| error.to_string())?;
     properties::providers::resolve(&pairs).map_err(|error| error.to_string())
 }
 

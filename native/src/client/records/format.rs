@@ -144,7 +144,7 @@ mod tests {
     }
 
     fn assert_converts(codec: &Codec, text: &str, hex: &str) {
-        assert_eq!(codec.encode(text.as_bytes(), &mut Vec::new()).map(|bytes| hex::encode(&bytes)).as_deref(), Ok(hex));
+        assert_eq!(codec.encode(text.as_bytes(), &mut Vec::new()).map(hex::encode).as_deref(), Ok(hex));
         assert_eq!(codec.decode(&hex::decode(hex).unwrap()).as_deref(), Ok(text));
     }
 
@@ -159,7 +159,7 @@ mod tests {
             ("double", "-2.5", "c004000000000000"),
             ("double", "-inf", "fff0000000000000"),
             ("hex", "0x00ff", "00ff"),
-            ("uuid", uuid, &hex::encode(uuid.as_bytes())),
+            ("uuid", uuid, &hex::encode(uuid)),
             ("binary-uuid", uuid, &uuid.replace('-', "")),
         ] {
             assert_converts(&named(format), text, hex);

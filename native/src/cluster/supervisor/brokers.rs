@@ -152,7 +152,7 @@ impl Layout {
     /// Returns the entry and the `server.properties` of the next broker, after validating them. Nothing is written.
     ///
     /// The configuration is a copy of the last broker's, so it includes the user's edits.
-    fn plan_broker(&self, rack: Option<String>) -> Outcome<(NodeEntry, Vec<u8>)> {
+    fn plan_broker(&self, rack: Option<String>) -> Outcome<(NodeEntry, String)> {
         // An ID is never reused, because the metadata log keeps a removed broker's dynamic configuration.
         let used = self.file.brokers().map(|node| node.id).chain(self.file.removed.iter().copied());
         let id = NodeId(used.max().unwrap_or_default().0 + 1);
@@ -166,8 +166,7 @@ impl Layout {
         }
         let model = self.file.brokers().last().ok_or_else(|| Failure::new("the cluster has no broker to copy"))?;
         let path = model.dir.join(CONFIG_FILE);
-        let bytes = self.config_text(model)?;
-        let mut text = copy_config(&bytes, model.id, id).doing(|| path.display().to_string())?;
+        let mut text = copy_config(&self.config_text(model)?, model.id, id).doing(|| path.display().to_string())?;
         if let Some(rack) = rack.or_else(|| self.smallest_rack()) {
             if rack.trim().is_empty() || rack.contains(char::is_control) {
                 return Err(Failure::usage(format!("{rack:?} is not a valid rack name")));
@@ -195,7 +194,7 @@ impl Layout {
     }
 
     /// Writes and formats the directory of a new broker, and then lists it in `cluster.json`.
-    fn create_broker(&mut self, entry: &NodeEntry, config: &[u8]) -> Outcome {
+    fn create_broker(&mut self, entry: &NodeEntry, config: &str) -> Outcome {
         self.resize(|file| file.nodes.push(entry.clone()));
         self.write_copy(entry, config)?;
         self.prepare(&[entry], Missing::Expected)?;
@@ -211,13 +210,11 @@ impl Layout {
     }
 }
 
-/// Adapts `bytes`, the `server.properties` of broker `from`, to the new broker `to`, which is not a controller.
-fn copy_config(bytes: &[u8], from: NodeId, to: NodeId) -> Result<Vec<u8>, String> {
-    let pairs: SortedMap<_, _> = properties::load(bytes).map_err(|error| error.to_string())?.into_iter().collect();
-    let header = format!("# Node {to} {MADE_BY_UP}. `kafka-lab add-broker` copied the settings of node {from}.\n");
-    let skipped = usize::from(config::is_made_by_up(bytes));
-    let body = bytes.split_inclusive(|byte| *byte == b'\n').skip(skipped).flatten().copied();
-    let mut text: Vec<u8> = header.bytes().chain(body).collect();
+/// Adapts `model`, the `server.properties` of broker `from`, to the new broker `to`, which is not a controller.
+fn copy_config(model: &str, from: NodeId, to: NodeId) -> Result<String, String> {
+    let pairs: SortedMap<_, _> = properties::load(model).map_err(|error| error.to_string())?.into_iter().collect();
+    let mut text = format!("# Node {to} {MADE_BY_UP}. `kafka-lab add-broker` copied the settings of node {from}.\n");
+    text.extend(model.split_inclusive('\n').skip(usize::from(config::is_made_by_up(model))));
     text = properties::set(&text, "process.roles", "broker");
     for key in ["node.id", "broker.id"].into_iter().filter(|key| pairs.contains_key(*key)) {
         text = properties::set(&text, key, &to.to_string());

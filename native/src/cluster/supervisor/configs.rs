@@ -17,7 +17,7 @@ use super::{
     brokers::shift_port,
     credentials::Credentials,
     disks,
-    files::{replace_private_file, write_private_temporary_file},
+    files::{read_properties, replace_private_file, write_private_temporary_file},
     layout::{self, CONFIG_FILE, ClusterSpec, Layout, NodeEntry},
 };
 use crate::{
@@ -42,10 +42,10 @@ pub(super) fn is_missing(entry: &NodeEntry) -> bool {
 }
 
 /// Returns the content of the node's `server.properties`, or of its copy if the file is missing.
-pub(super) fn stored_text(entry: &NodeEntry) -> Outcome<Vec<u8>> {
+pub(super) fn stored_text(entry: &NodeEntry) -> Outcome<String> {
     let is_replaced = is_missing(entry) && read_copy(entry).is_some();
     let path = if is_replaced { copy_path(&entry.dir) } else { entry.dir.join(CONFIG_FILE) };
-    fs::read(&path).doing(|| format!("cannot read {}", path.display()))
+    read_properties(&path).doing(|| format!("cannot read {}", path.display()))
 }
 
 /// Parses the node's [`stored_text`].
@@ -55,16 +55,16 @@ pub(super) fn read(entry: &NodeEntry) -> Outcome<ServerConfig> {
 
 /// Returns the configuration of the node's last start, unless its copy is missing or invalid.
 pub(super) fn read_copy(entry: &NodeEntry) -> Option<ServerConfig> {
-    parse(entry, &fs::read(copy_path(&entry.dir)).ok()?).ok()
+    parse(entry, &read_properties(&copy_path(&entry.dir)).ok()?).ok()
 }
 
-pub(super) fn parse(entry: &NodeEntry, text: &[u8]) -> Outcome<ServerConfig> {
+pub(super) fn parse(entry: &NodeEntry, text: &str) -> Outcome<ServerConfig> {
     parse_config(&entry.dir.join(CONFIG_FILE), text, Some(&entry.dir))
 }
 
 impl Layout {
     /// Returns the `server.properties` with which the node `entry` starts. Nothing is written.
-    pub(super) fn config_text(&self, entry: &NodeEntry) -> Outcome<Vec<u8>> {
+    pub(super) fn config_text(&self, entry: &NodeEntry) -> Outcome<String> {
         match stored_text(entry) {
             // The ports of a test cluster do not follow from the nodes' IDs.
             Err(_) if is_missing(entry) && !self.is_temporary => self.rebuild_config(entry),
@@ -73,13 +73,13 @@ impl Layout {
     }
 
     /// Stores the `text` from which a start restores the node's `server.properties`. It may hold passwords.
-    pub(super) fn write_copy(&self, entry: &NodeEntry, text: &[u8]) -> Outcome {
+    pub(super) fn write_copy(&self, entry: &NodeEntry, text: &str) -> Outcome {
         let write = if self.is_temporary { write_private_temporary_file } else { replace_private_file };
-        write(&copy_path(&entry.dir), text)
+        write(&copy_path(&entry.dir), text.as_bytes())
     }
 
     /// Generates the node's file again, with the settings that were added to the most similar node's.
-    fn rebuild_config(&self, entry: &NodeEntry) -> Outcome<Vec<u8>> {
+    fn rebuild_config(&self, entry: &NodeEntry) -> Outcome<String> {
         let is_broker = |node: &NodeEntry| node.kind != NodeKind::Controller;
         let others = self.file.nodes.iter().filter(|other| stored_text(other).is_ok());
         let model = others.min_by_key(|other| other.kind != entry.kind);
@@ -102,7 +102,7 @@ impl Layout {
 
         let source = model.map_or("the default settings".into(), |model| format!("the settings of node {}", model.id));
         warn!("{} is missing and has no saved copy, so node {} gets {source}", path.display(), entry.id);
-        let generated = self.generated_config(entry)?.into_bytes();
+        let generated = self.generated_config(entry)?;
         Ok(settings.iter().fold(generated, |text, (key, value)| properties::set(&text, key, value)))
     }
 

@@ -12,13 +12,14 @@ use std::{
 use lab_browse::command::quote;
 use lab_common::id::NodeKind;
 use lab_protocol::{
+    config::value,
     security::{Mechanism, Secret, scram},
     wire::metadata_records::UserScramCredentialRecord,
 };
 
 use super::{
     certificates, configs, confine,
-    files::replace_private_file,
+    files::{read_properties, replace_private_file},
     layout::{CONFIG_FILE, ClusterFile, Layout, NodeEntry},
 };
 use crate::{
@@ -26,6 +27,7 @@ use crate::{
         failure::{Failure, Outcome, While},
         properties,
         random::random_secret,
+        text::{Comments, Decoded, decode},
     },
     server::node::restrict_to_owner,
 };
@@ -64,13 +66,7 @@ pub(crate) fn instructions(cluster_dir: &Path, bootstrap: &str) -> String {
 
 /// Whether `dir` is a credentials directory that `up --secure` created.
 pub(super) fn is_generated(dir: &Path) -> bool {
-    let bytes = fs::read(dir.join(PASSWORDS)).unwrap_or_default();
-    without_bom(&String::from_utf8_lossy(&bytes)).lines().next() == Some(PASSWORDS_HEADER.trim_end())
-}
-
-/// Removes the byte order mark that some editors add.
-fn without_bom(text: &str) -> &str {
-    text.trim_start_matches('\u{feff}')
+    read_properties(&dir.join(PASSWORDS)).is_ok_and(|text| text.lines().next() == Some(PASSWORDS_HEADER.trim_end()))
 }
 
 const PASSWORDS_HEADER: &str = "# The initial passwords of a cluster made by `kafka-lab up --secure`.\n";
@@ -91,9 +87,9 @@ impl Credentials {
 
     pub(super) fn read(cluster_dir: &Path) -> Outcome<Self> {
         let dir = cluster_dir.join(DIRECTORY);
-        let text = read_required(&dir.join(PASSWORDS))?;
-        let users =
-            properties::parse(without_bom(&text)).into_iter().map(|(user, password)| (user, Secret::new(password)));
+        let path = dir.join(PASSWORDS);
+        let pairs = properties::load(&read_required(&path)?.unchecked()).doing(|| path.display().to_string())?;
+        let users = pairs.into_iter().map(|(user, password)| (user, Secret::new(value::trim(&password))));
         Ok(Self { dir, users: users.collect() })
     }
 
@@ -163,16 +159,21 @@ impl Credentials {
             let store = properties::line("ssl.truststore.location", &ca);
             let java = format!("{common}{jaas}\nssl.truststore.type=PEM\n{store}\n");
             let path = self.dir.join(format!("{user}.properties"));
-            replace_private_file(&path, &relocate(fs::read(&path).unwrap_or(java.into()), &self.dir, None))?;
+            let stored = read_properties(&path).ok();
+            let text = relocate(stored.clone().unwrap_or(java), &self.dir, None);
+            // Writing the same text again would replace each byte that is not text.
+            if stored.as_ref() != Some(&text) {
+                replace_private_file(&path, text.as_bytes())?;
+            }
 
             // librdkafka's format has no escapes.
             let location = format!("ssl.ca.location={ca}");
             let kcat = format!("{common}sasl.username={user}\nsasl.password={}\n{location}\n", password.expose());
             let path = self.dir.join(format!("{user}.kcat"));
-            let text = fs::read_to_string(&path).unwrap_or(kcat);
+            let text = fs::read(&path).map_or(Ok(kcat), |bytes| decode(&bytes).checked(Comments::HashLines));
+            let text = text.doing(|| path.display().to_string())?;
             let is_ca = |line: &str| line.starts_with("ssl.ca.location=") && is_generated_ca(Path::new(line));
-            let lines =
-                without_bom(&text).lines().map(|line| format!("{}\n", if is_ca(line) { &location } else { line }));
+            let lines = text.lines().map(|line| format!("{}\n", if is_ca(line) { &location } else { line }));
             replace_private_file(&path, lines.collect::<String>().as_bytes())?;
         }
         Ok(())
@@ -192,7 +193,7 @@ impl Credentials {
         }
 
         let host = properties::address_of(&entry.address).map(|endpoint| endpoint.host).unwrap_or_default();
-        let ca_key = read_required(&layout.dir.join(DIRECTORY).join(CA_KEY))?;
+        let ca_key = read_required(&layout.dir.join(DIRECTORY).join(CA_KEY))?.unchecked();
         let name = format!("node-{}", if layout.file.was_added(entry.id) { 1 } else { entry.id.0 });
         let keystore = certificates::issue(&layout.file.cluster_id, &ca_key, &name, &host);
         replace_private_file(&path, keystore.doing(|| format!("cannot issue {}", path.display()))?.as_bytes())
@@ -234,25 +235,25 @@ const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginMod
 
 /// Returns the `server.properties` of the node `entry`, with the paths of its generated stores updated to the current
 /// location of the cluster directory.
-pub(super) fn relocate_stores(bytes: Vec<u8>, entry: &NodeEntry) -> Vec<u8> {
-    relocate(bytes, &entry.dir.with_file_name(DIRECTORY), Some(&entry.dir))
+pub(super) fn relocate_stores(text: String, entry: &NodeEntry) -> String {
+    relocate(text, &entry.dir.with_file_name(DIRECTORY), Some(&entry.dir))
 }
 
-/// Points `bytes`, a copy of the `server.properties` of the node `model`, at the key store in `node_dir`. A key store that
+/// Points `text`, a copy of the `server.properties` of the node `model`, at the key store in `node_dir`. A key store that
 /// the user has configured instead of the generated one is kept.
-pub(super) fn with_own_keystore(bytes: Vec<u8>, model: &NodeEntry, node_dir: &Path) -> Vec<u8> {
+pub(super) fn with_own_keystore(text: String, model: &NodeEntry, node_dir: &Path) -> String {
     const KEY: &str = "ssl.keystore.location";
-    let pairs = properties::load(&bytes).unwrap_or_default();
+    let pairs = properties::load(&text).unwrap_or_default();
     if pairs.iter().any(|(key, value)| key == KEY && Path::new(value) == model.dir.join(KEYSTORE)) {
-        return properties::set(&bytes, KEY, &node_dir.join(KEYSTORE).display().to_string());
+        return properties::set(&text, KEY, &node_dir.join(KEYSTORE).display().to_string());
     }
-    bytes
+    text
 }
 
-/// Points the properties in `bytes` that name the generated CA or key store at `credentials_dir` and `node_dir`. Kafka
+/// Points the properties in `text` that name the generated CA or key store at `credentials_dir` and `node_dir`. Kafka
 /// needs absolute paths here, and a cluster directory may be copied or moved.
-fn relocate(mut bytes: Vec<u8>, credentials_dir: &Path, node_dir: Option<&Path>) -> Vec<u8> {
-    for (key, value) in properties::load(&bytes).unwrap_or_default() {
+fn relocate(mut text: String, credentials_dir: &Path, node_dir: Option<&Path>) -> String {
+    for (key, value) in properties::load(&text).unwrap_or_default() {
         let old = Path::new(&value);
         let new = match (key.as_str(), node_dir) {
             ("ssl.truststore.location", _) if is_generated_ca(old) => credentials_dir.join(CA),
@@ -264,10 +265,10 @@ fn relocate(mut bytes: Vec<u8>, credentials_dir: &Path, node_dir: Option<&Path>)
             _ => continue,
         };
         if new != old {
-            bytes = properties::set(&bytes, &key, &new.display().to_string());
+            text = properties::set(&text, &key, &new.display().to_string());
         }
     }
-    bytes
+    text
 }
 
 fn is_generated_ca(path: &Path) -> bool {
@@ -284,8 +285,8 @@ fn restrict(paths: impl IntoIterator<Item = PathBuf>) {
     paths.into_iter().filter(|path| !path.is_symlink()).for_each(|path| restrict_to_owner(&path));
 }
 
-fn read_required(path: &Path) -> Outcome<String> {
-    fs::read_to_string(path).map_err(|error| {
+fn read_required(path: &Path) -> Outcome<Decoded> {
+    fs::read(path).map(|bytes| decode(&bytes)).map_err(|error| {
         Failure::new(format!("cannot read {}, which a secured cluster needs: {error}", path.display()))
             .next("Restore the file, or delete the cluster and its data with `kafka-lab up --fresh --secure`.")
     })

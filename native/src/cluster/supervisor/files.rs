@@ -2,12 +2,20 @@
 
 use std::{
     fs::{self, File},
-    io::Write,
+    io::{self, Write},
     os::unix::fs::OpenOptionsExt,
     path::Path,
 };
 
-use crate::base::failure::{Outcome, While};
+use crate::base::{
+    failure::{Outcome, While},
+    text::decode,
+};
+
+/// Reads a properties file for `properties::load`, which rejects an entry with a byte that is not text.
+pub(super) fn read_properties(path: &Path) -> io::Result<String> {
+    Ok(decode(&fs::read(path)?).unchecked())
+}
 
 /// Replaces a file atomically and durably. If `path` is a symbolic link, the link is replaced and its target is not.
 pub(super) fn replace_file(path: &Path, bytes: &[u8]) -> Outcome {
@@ -55,7 +63,7 @@ fn replace(path: &Path, bytes: &[u8], is_private: bool) -> Outcome {
 
 /// Writes a node's `server.properties`. Only its owner may read it if the cluster `is_secured`, or if it holds the
 /// secret key of an object store.
-pub(super) fn replace_config(path: &Path, config: &[u8], is_secured: bool) -> Outcome {
-    let is_private = is_secured || String::from_utf8_lossy(config).contains("secret.access.key");
-    if is_private { replace_private_file(path, config) } else { replace_file(path, config) }
+pub(super) fn replace_config(path: &Path, config: &str, is_secured: bool) -> Outcome {
+    let is_private = is_secured || config.contains("secret.access.key");
+    if is_private { replace_private_file(path, config.as_bytes()) } else { replace_file(path, config.as_bytes()) }
 }

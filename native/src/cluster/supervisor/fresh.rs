@@ -8,6 +8,7 @@ use std::{
 
 use super::{
     configs, credentials,
+    files::read_properties,
     layout::{self, CLUSTER_FILE, CONFIG_FILE, Layout},
     tiered,
 };
@@ -45,8 +46,8 @@ impl OldCluster {
         }
         let has_file = dir.join(CLUSTER_FILE).symlink_metadata().is_ok();
         // Without a list of nodes, a name alone is not enough evidence to delete a directory.
-        let is_node_dir = |path: &PathBuf| match fs::read(path.join(CONFIG_FILE)) {
-            Ok(bytes) if is_made_by_up(&bytes) => true,
+        let is_node_dir = |path: &PathBuf| match read_properties(&path.join(CONFIG_FILE)) {
+            Ok(text) if is_made_by_up(&text) => true,
             config => has_file && config.is_ok() && path.join(DATA).exists(),
         };
         let paths = fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path());

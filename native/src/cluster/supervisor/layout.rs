@@ -18,13 +18,14 @@ use super::{
     configs, confine, control,
     credentials::{self, Credentials},
     disks,
-    files::{replace_config, replace_file, replace_temporary_file},
+    files::{read_properties, replace_config, replace_file, replace_temporary_file},
 };
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
         properties::{self, ServerConfig},
         random::random_uuid,
+        text::{Comments, decode},
     },
     server::node::config::{self, DATA, MADE_BY_UP},
 };
@@ -224,8 +225,7 @@ pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
         return Ok(None);
     }
     let bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
-    let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
-    let mut file: ClusterFile = serde_json::from_slice(json).map_err(|error| {
+    let mut file = parse(&bytes).map_err(|error| {
         Failure::new(format!("{} cannot be read: {error}", path.display()))
             .next("Restore the file, or delete the cluster and its data with `kafka-lab up --fresh`.")
     })?;
@@ -239,8 +239,13 @@ pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
 
 /// Returns the brokers in the cluster file of `dir`, without contacting its supervisor.
 pub(crate) fn bootstrap_of(dir: &Path) -> Option<String> {
-    let bytes = fs::read(dir.join(CLUSTER_FILE)).ok()?;
-    serde_json::from_slice::<ClusterFile>(&bytes).ok().map(|file| file.bootstrap)
+    parse(&fs::read(dir.join(CLUSTER_FILE)).ok()?).ok().map(|file| file.bootstrap)
+}
+
+/// Parses the content of a cluster file.
+pub(super) fn parse(bytes: &[u8]) -> Result<ClusterFile, String> {
+    let text = decode(bytes).checked(Comments::None).map_err(|error| error.to_string())?;
+    serde_json::from_str(&text).map_err(|error| error.to_string())
 }
 
 pub(super) fn node_dir(dir: &Path, id: NodeId) -> PathBuf {
@@ -304,7 +309,7 @@ impl Layout {
             fs::create_dir_all(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
             confine::claim_linked_data(&entry.dir)?;
             let path = entry.dir.join(CONFIG_FILE);
-            if fs::read(&path).ok().as_ref() != Some(&config) {
+            if read_properties(&path).ok().as_ref() != Some(&config) {
                 replace_config(&path, &config, spec.secure)?;
             }
         }
@@ -321,7 +326,7 @@ impl Layout {
             spec.secure.then(|| Credentials::check_vacant(dir).map(|()| Credentials::generate(dir))).transpose()?;
         let check = |entry: &NodeEntry| {
             let text = server_properties(&file, entry, spec, credentials.as_ref());
-            let pairs = properties::load(text.as_bytes()).expect("every key and value is escaped");
+            let pairs = properties::load(&text).expect("every key and value is escaped");
             let mut config = properties::read(&pairs)
                 .map_err(|error| Failure::usage(format!("--config is not valid for node {}: {error}", entry.id)))?;
             config.resolve_dirs(&entry.dir);
@@ -409,14 +414,14 @@ impl Layout {
         entry: &NodeEntry,
         spec: &ClusterSpec,
         credentials: Option<&Credentials>,
-    ) -> Outcome<Vec<u8>> {
+    ) -> Outcome<String> {
         if entry.dir.join(DATA).join(lab_server::node::META_PROPERTIES).exists() {
             let (node, dir) = (entry.dir.display(), self.dir.display());
             return Err(Failure::new(format!("{node} holds the data of a node, but {dir} has no {CLUSTER_FILE}")).next(
                 "Restore the file or give another --dir. If `up` created the node, --fresh deletes it and its data.",
             ));
         }
-        Ok(server_properties(&self.file, entry, spec, credentials).into_bytes())
+        Ok(server_properties(&self.file, entry, spec, credentials))
     }
 
     /// Returns an (address, node ID) pair for every address that any of the cluster's nodes binds or advertises.
@@ -433,23 +438,22 @@ impl Layout {
     }
 }
 
-/// Returns `bytes`, an existing node's `server.properties`, updated with the `--host` and `--config` options from
+/// Returns `text`, an existing node's `server.properties`, updated with the `--host` and `--config` options from
 /// `spec`, the requested cluster specification. The result is validated but not written to disk.
-pub(super) fn edited_config(mut bytes: Vec<u8>, entry: &NodeEntry, spec: &ClusterSpec) -> Outcome<Vec<u8>> {
+pub(super) fn edited_config(mut text: String, entry: &NodeEntry, spec: &ClusterSpec) -> Outcome<String> {
     if let Some(recorded) = config::recorded_dir(&entry.dir) {
-        bytes = config::with_relative_log_dirs(bytes, &recorded);
+        text = config::with_relative_log_dirs(text, &recorded);
     }
     if spec.secure {
-        bytes = credentials::relocate_stores(bytes, entry);
+        text = credentials::relocate_stores(text, entry);
     }
     if spec.host.is_some() && entry.kind != NodeKind::Controller {
-        bytes = properties::set(&bytes, "listeners", &spec.listeners(entry));
-        bytes =
-            properties::set(&bytes, "advertised.listeners", &format!("{}://{}", spec.listener_name(), entry.address));
+        text = properties::set(&text, "listeners", &spec.listeners(entry));
+        text = properties::set(&text, "advertised.listeners", &format!("{}://{}", spec.listener_name(), entry.address));
     }
-    let bytes = disks::settings_of(entry, spec).fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
-    confine::check_log_dirs(&entry.dir, &configs::parse(entry, &bytes)?)?;
-    Ok(bytes)
+    let text = disks::settings_of(entry, spec).fold(text, |text, (key, value)| properties::set(&text, key, value));
+    confine::check_log_dirs(&entry.dir, &configs::parse(entry, &text)?)?;
+    Ok(text)
 }
 
 pub(super) fn server_properties(

@@ -54,7 +54,7 @@ impl Membership {
 struct CheckedNode<'a> {
     entry: &'a NodeEntry,
     /// The content of its `server.properties`.
-    text: Vec<u8>,
+    text: String,
     config: ServerConfig,
     /// A warning for each directory that is not formatted.
     warnings: Vec<String>,

@@ -27,10 +27,10 @@ pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEn
 impl Layout {
     /// Adds the presets for `__share_group_state` to the nodes' `configs`, if the cluster was created before the lab had
     /// share groups. A key that any node already sets is left alone.
-    pub(super) fn add_share_presets(&mut self, configs: &mut [Vec<u8>], spec: &ClusterSpec) {
+    pub(super) fn add_share_presets(&mut self, configs: &mut [String], spec: &ClusterSpec) {
         for preset in presets(spec.brokers, &spec.config).into_iter().filter(|preset| preset.key.starts_with("share."))
         {
-            let is_set = |config: &Vec<u8>| {
+            let is_set = |config: &String| {
                 properties::load(config).is_ok_and(|all| all.iter().any(|(key, _)| *key == preset.key))
             };
             if !configs.iter().any(is_set) && self.file.presets.iter().all(|known| known.key != preset.key) {

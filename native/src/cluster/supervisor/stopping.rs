@@ -47,7 +47,7 @@ pub(crate) fn wait_for_previous_run(dir: &Path) {
 
     // A supervisor that stops its nodes itself also clears its process ID.
     let bytes = fs::read(dir.join(CLUSTER_FILE)).unwrap_or_default();
-    let Ok(ClusterFile { supervisor_pid: Some(_), nodes, .. }) = serde_json::from_slice(&bytes) else { return };
+    let Ok(ClusterFile { supervisor_pid: Some(_), nodes, .. }) = layout::parse(&bytes) else { return };
     let paths = nodes.iter().map(|entry| layout::node_dir(dir, entry.id).join(CONFIG_FILE));
     let configs: Vec<_> = paths.filter_map(|path| node::read_config(&path).ok()).collect();
 

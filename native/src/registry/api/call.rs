@@ -12,6 +12,7 @@ use percent_encoding::percent_decode_str;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
+use crate::base::text::{Comments, decode};
 use crate::registry::{
     error::{ApiError, ApiResult, Code},
     state::State,
@@ -74,10 +75,12 @@ impl<'a> Call<'a> {
     }
 
     pub(super) fn body<T: DeserializeOwned>(&self) -> ApiResult<T> {
-        let json = self.body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&self.body).trim_ascii();
-        match json.first() {
-            Some(b'{') => serde_json::from_slice(json)
-                .map_err(|error| Code::BadRequest.because(format!("The request body is not valid: {error}"))),
+        let invalid = |why: String| Code::BadRequest.because(format!("The request body is not valid: {why}"));
+        // A body is often a file, as with `curl --data @FILE`.
+        let text = decode(&self.body).checked(Comments::None).map_err(|error| invalid(error.to_string()))?;
+        let json = text.trim_ascii();
+        match json.chars().next() {
+            Some('{') => serde_json::from_str(json).map_err(|error| invalid(error.to_string())),
             Some(_) => Err(Code::BadRequest.because("The request body must be a JSON object.")),
             None => Err(Code::Unprocessable.because("The request needs a JSON object as its body.")),
         }

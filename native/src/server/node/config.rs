@@ -16,7 +16,9 @@ use crate::base::{
         self, ServerConfig,
         environment::{self, Environment},
     },
-    remote, tls,
+    remote,
+    text::{Comments, decode},
+    tls,
 };
 
 /// The marker that identifies a `server.properties` written by `kafka-lab up`. It appears in the comment on the file's
@@ -68,29 +70,30 @@ fn read_variables(environment: &Environment) -> Outcome<ServerConfig> {
 }
 
 fn read_with(path: &Path, environment: &Environment) -> Outcome<ServerConfig> {
-    let mut bytes = tls::read_file(path).doing(|| format!("cannot read {}", path.display()))?;
+    let bytes = tls::read_file(path).doing(|| format!("cannot read {}", path.display()))?;
+    let mut text = decode(&bytes).unchecked();
     let node_dir = containing_node_dir(path);
     let recorded = node_dir.as_deref().and_then(recorded_dir);
     if let Some(recorded) = &recorded {
-        bytes = with_relative_log_dirs(bytes, recorded);
+        text = with_relative_log_dirs(text, recorded);
     }
-    let node_dir = node_dir.filter(|_| recorded.is_some() || is_made_by_up(&bytes));
+    let node_dir = node_dir.filter(|_| recorded.is_some() || is_made_by_up(&text));
     // Ignore `KAFKA_*` variables for a node of an `up` cluster, because its supervisor starts it from the file alone.
     let empty = Environment::default();
-    parse_with(path, &bytes, node_dir.as_deref(), if node_dir.is_some() { &empty } else { environment })
+    parse_with(path, &text, node_dir.as_deref(), if node_dir.is_some() { &empty } else { environment })
 }
 
-/// Parses and validates `bytes`, the content of the `server.properties` at `path`.
+/// Parses and validates `text`, the content of the `server.properties` at `path`.
 ///
 /// A relative `log.dirs` is resolved against `node_dir`, which for a `kafka-lab up` node is the file's directory. With
 /// `None`, it is relative to the working directory, as in Kafka.
-pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
-    parse_with(path, bytes, node_dir, &Environment::default())
+pub(crate) fn parse_config(path: &Path, text: &str, node_dir: Option<&Path>) -> Outcome<ServerConfig> {
+    parse_with(path, text, node_dir, &Environment::default())
 }
 
-fn parse_with(path: &Path, bytes: &[u8], node_dir: Option<&Path>, environment: &Environment) -> Outcome<ServerConfig> {
+fn parse_with(path: &Path, text: &str, node_dir: Option<&Path>, environment: &Environment) -> Outcome<ServerConfig> {
     let variables = &environment.variables;
-    let pairs = environment::merge(Some(properties::load(bytes).doing(|| path.display().to_string())?), variables);
+    let pairs = environment::merge(Some(properties::load(text).doing(|| path.display().to_string())?), variables);
     let mut config = properties::read_in(&pairs, environment).map_err(|error| {
         let source = match variables.iter().find(|one| one.key == error.key) {
             Some(variable) => variable.name.clone(),
@@ -107,32 +110,31 @@ fn parse_with(path: &Path, bytes: &[u8], node_dir: Option<&Path>, environment: &
             None => failure.next("Correct the value and start again."),
         }
     })?;
-    config.warnings.extend(properties::encoding_warnings(bytes));
+    config.warnings.extend(properties::encoding_warnings(text));
     node_dir.inspect(|node_dir| remote::resolve_directory(&mut config.node.properties, node_dir));
     node_dir.inspect(|node_dir| config.resolve_dirs(node_dir));
     config.keep_old_metadata_dir();
     Ok(config)
 }
 
-/// Whether `bytes`, the content of a `server.properties`, starts with the comment that `kafka-lab up` writes.
-pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
-    String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
+/// Whether `text`, the content of a `server.properties`, starts with the comment that `kafka-lab up` writes.
+pub(crate) fn is_made_by_up(text: &str) -> bool {
+    text.lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
 /// Returns a `server.properties` with `log.dirs` changed to the relative path `data`, so that the cluster directory can
 /// be moved. Releases up to 0.2.0 wrote an absolute path.
 ///
 /// Only the path `recorded/data` is replaced. `recorded` is the node's directory according to `cluster.json`.
-pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
+pub(crate) fn with_relative_log_dirs(text: String, recorded: &Path) -> String {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.
-    let text = String::from_utf8_lossy(&bytes).into_owned();
     let written = text.lines().filter_map(|line| line.strip_prefix("log.dirs=")).next_back();
     let is_old = |(key, value): &(String, String)| key == "log.dirs" && *value == old;
     if recorded.is_absolute() && (written == Some(old.as_str()) || properties::parse(&text).iter().any(is_old)) {
-        return properties::set(&bytes, "log.dirs", DATA);
+        return properties::set(&text, "log.dirs", DATA);
     }
-    bytes
+    text
 }
 
 /// Returns the canonical parent directory of the file `path` if it is a node directory, which has a name such as
@@ -158,7 +160,7 @@ pub(crate) fn cluster_dir(config: &ServerConfig) -> Option<&Path> {
 /// `node_dir`, or it does not list the node.
 pub(crate) fn recorded_dir(node_dir: &Path) -> Option<PathBuf> {
     let id = node_id_of(node_dir)?;
-    let file: serde_json::Value =
-        serde_json::from_slice(&fs::read(node_dir.with_file_name("cluster.json")).ok()?).ok()?;
+    let text = decode(&fs::read(node_dir.with_file_name("cluster.json")).ok()?).checked(Comments::None).ok()?;
+    let file: serde_json::Value = serde_json::from_str(&text).ok()?;
     file["nodes"].as_array()?.iter().find(|node| node["id"] == id)?["dir"].as_str().map(PathBuf::from)
 }

@@ -222,7 +222,7 @@ fn a_reset_that_is_applied_later_does_not_change_direction() {
     let (topic, group) = (orders(&browser), unique("g"));
     let preview = |to| ResetOffsets { plan: browser.call(&request(&group, &topic, Some(0), to)), method: Method::Now };
     reset(&browser, &group, &topic, Target::Offset(5));
-    let file = Target::File(format!("{topic},0,7").into());
+    let file = Target::File(format!("{topic},0,7"));
     let [forward, restore, backward, future] =
         [Target::Offset(7), file, Target::Offset(2), Target::Time(i64::MAX)].map(preview);
     reset(&browser, &group, &topic, Target::Offset(1));
@@ -294,8 +294,7 @@ fn exported_offsets_are_restored_by_the_page_and_by_both_commands() {
         browser.shell(&restore);
         assert_eq!([offsets(&browser, &group), offsets(&browser, &other)], [[3, 3], [7, 7]]);
     }
-    let restore =
-        |text: String| PreviewReset { group: other.clone(), to: Target::File(text.into()), ..Default::default() };
+    let restore = |text: String| PreviewReset { group: other.clone(), to: Target::File(text), ..Default::default() };
     assert_eq!(targets(&browser.call(&restore(csv))), [3, 3]);
     let clamped = browser.call(&restore(format!("{topic},1,99\r\n")));
     assert_eq!((targets(&clamped), clamped.notes.len()), (vec![10], 1));

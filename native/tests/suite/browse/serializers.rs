@@ -30,7 +30,7 @@ fn each_format_is_encoded_decoded_and_filtered() {
     for (file, schema, name, payload) in [
         ("order.avsc", AVRO, "Avro", "086f61747304"),
         ("order.proto", PROTOBUF, "Protobuf", "02020a046f6174731002"),
-        ("order.json", JSON, "JSON Schema", &hex::encode(ORDER.as_bytes())),
+        ("order.json", JSON, "JSON Schema", &hex::encode(ORDER)),
     ] {
         std::fs::write(browser.dir.path().join(file), schema).unwrap();
         let topic = browser.create("orders", 1, &[]);

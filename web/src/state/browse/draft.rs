@@ -200,7 +200,7 @@ mod tests {
     use super::*;
 
     fn text(text: &str) -> Option<Content> {
-        Some(Content { size: text.len(), text: text.into(), hex: hex::encode(text.as_bytes()), ..Content::default() })
+        Some(Content { size: text.len(), text: text.into(), hex: hex::encode(text), ..Content::default() })
     }
 
     #[test]

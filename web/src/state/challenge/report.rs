@@ -18,7 +18,6 @@ struct Header {
 
 /// Parses a report. The error is a clause such as "it is not a report".
 pub(crate) fn parse(text: &str) -> Result<Report, String> {
-    let text = text.trim_start_matches('\u{feff}');
     let brief = |why: serde_json::Error| why.to_string().chars().take(MAX_MESSAGE_CHARS).collect::<String>();
     let header: Header = serde_json::from_str(text)
         .map_err(|why| format!("it is not a report that kafka-lab wrote with --report ({})", brief(why)))?;

@@ -32,7 +32,6 @@ impl SavedProgress {
     /// as unreadable or too large. Returns an error if it is not a progress file, has another format version, or has
     /// only unreadable entries.
     pub fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
-        let text = text.trim_start_matches('\u{feff}');
         let mark: Mark =
             serde_json::from_str(text).map_err(|why| format!("it is not a Kafka Lab progress file ({why})"))?;
         match mark.kafka_lab_progress {

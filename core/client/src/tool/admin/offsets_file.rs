@@ -3,7 +3,6 @@
 use lab_common::{id::TopicPartition, printable::printable, sorted::SortedMap};
 
 use super::Offsets;
-use crate::tool::json::decode;
 
 /// The length above which Kafka's CSV library quotes a field without examining it.
 const MAX_UNQUOTED: usize = 24;
@@ -33,20 +32,18 @@ impl OffsetsFile {
         format!("{group}{topic}{},{offset}\n", partition.partition)
     }
 
-    /// Parses a file in UTF-8, or in UTF-16 with a byte order mark. Lines without a group belong to `only_group`. The
-    /// error names the line and its fault.
-    pub fn parse(bytes: &[u8], only_group: Option<&str>) -> Result<Self, String> {
-        Self::parse_within(bytes, only_group, MAX_OFFSETS, MAX_GROUPS)
+    /// Parses a file's `text`. Lines without a group belong to `only_group`. The error names the line and its fault.
+    pub fn parse(text: &str, only_group: Option<&str>) -> Result<Self, String> {
+        Self::parse_within(text, only_group, MAX_OFFSETS, MAX_GROUPS)
     }
 
     fn parse_within(
-        bytes: &[u8],
+        text: &str,
         only_group: Option<&str>,
         max_offsets: usize,
         max_groups: usize,
     ) -> Result<Self, String> {
-        let text = decode(bytes)?;
-        let lines = text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.split('\r'));
+        let lines = text.lines().flat_map(|line| line.split('\r'));
         // A spreadsheet pads its rows with separators.
         let lines = lines.map(|line| line.trim().trim_end_matches(','));
 
@@ -116,7 +113,7 @@ mod tests {
     #[test]
     fn parsing_stops_at_the_line_that_exceeds_a_limit() {
         for text in ["a,t,0,1\na,t,1,1\na,t,2,1\nbad", "a,t,0,1\na,t,0,2\nb,t,0,1\nbad"] {
-            let error = OffsetsFile::parse_within(text.as_bytes(), None, 2, 1).unwrap_err();
+            let error = OffsetsFile::parse_within(text, None, 2, 1).unwrap_err();
             assert!(error.starts_with("line 3 exceeds"), "{error}");
         }
     }
@@ -127,7 +124,7 @@ mod tests {
         let exported = OffsetsFile::line(Some("a,\"b\""), &partition, 7);
         assert_eq!(exported, "\"a,\"\"b\"\"\",\"a-topic-with-a-very-long-name\",1,7\n");
         for group in ["a,\"b\"", " padded ", "two\nlines"] {
-            let file = OffsetsFile::parse(OffsetsFile::line(Some(group), &partition, 7).as_bytes(), None).unwrap();
+            let file = OffsetsFile::parse(&OffsetsFile::line(Some(group), &partition, 7), None).unwrap();
             assert_eq!(file.of(group), Some(&Offsets::from([(partition.clone(), 7)])));
         }
     }
@@ -135,9 +132,8 @@ mod tests {
     #[test]
     fn files_from_editors_and_spreadsheets_are_read() {
         let expected = Offsets::from([(TopicPartition::new("t", 0), 1), (TopicPartition::new("t", 1), 2)]);
-        let utf16: Vec<u8> = "\u{feff}t,0,1\r\nt,1,2\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for bytes in [&utf16[..], b"t,0,1\rt,1,2\r", b" t , 0 , 1\n\"t\",\"1\",\"2\"", b"t,0,1,\n,,,\nt,1,2,"] {
-            assert_eq!(OffsetsFile::parse(bytes, Some("g")).unwrap().of("g"), Some(&expected));
+        for text in ["t,0,1\r\nt,1,2\r\n", "t,0,1\rt,1,2\r", " t , 0 , 1\n\"t\",\"1\",\"2\"", "t,0,1,\n,,,\nt,1,2,"] {
+            assert_eq!(OffsetsFile::parse(text, Some("g")).unwrap().of("g"), Some(&expected));
         }
     }
 
@@ -152,9 +148,9 @@ mod tests {
             ("t\u{1b},0,1", "\"t\\u{1b}\" is not a topic name"),
             ("topic,partition,offset", "the file must have no header"),
         ] {
-            let error = OffsetsFile::parse(format!("t,0,1\r\n\n{line}").as_bytes(), Some("g")).unwrap_err();
+            let error = OffsetsFile::parse(&format!("t,0,1\r\n\n{line}"), Some("g")).unwrap_err();
             assert_eq!(error, format!("line 3 is not TOPIC,PARTITION,OFFSET: {why}"));
         }
-        assert!(OffsetsFile::parse(b"t,0,1", None).unwrap_err().starts_with("line 1 is not GROUP,TOPIC,"));
+        assert!(OffsetsFile::parse("t,0,1", None).unwrap_err().starts_with("line 1 is not GROUP,TOPIC,"));
     }
 }

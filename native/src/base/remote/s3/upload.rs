@@ -47,7 +47,7 @@ impl S3 {
         let md5 = digest(upload, progress)?;
         let request = Request { body: Some(upload), md5: Some(md5), ..Request::new(Method::Put, key) };
         self.call(&request, progress, |response| {
-            let is_confirmed = etag_of(response)?.is_some_and(|etag| is_etag(&etag, &hex::encode(&md5)));
+            let is_confirmed = etag_of(response)?.is_some_and(|etag| is_etag(&etag, &hex::encode(md5)));
             if is_confirmed { Ok(()) } else { self.read_back(key, upload, progress) }
         })
     }
@@ -78,7 +78,7 @@ impl S3 {
         // The object's ETag is the digest of its parts' digests, followed by their number.
         let digests: Vec<u8> = parts.iter().flat_map(|part| part.md5).collect();
         let expected = format!("{}-{}", hex::encode(Md5::digest(&digests)), parts.len());
-        let is_confirmed = parts.iter().all(|part| is_etag(&part.etag, &hex::encode(&part.md5)))
+        let is_confirmed = parts.iter().all(|part| is_etag(&part.etag, &hex::encode(part.md5)))
             && etag.is_some_and(|etag| is_etag(&etag, &expected));
         if is_confirmed { Ok(()) } else { self.read_back(key, upload, progress) }
     }

@@ -42,9 +42,9 @@ pub(super) fn preview(session: &mut Session, request: PreviewReset) -> Outcome<P
         Target::Shift(by) => ResetTarget::Shift(by),
         Target::Skip(record) => return skip::plan(session, &group, scope, record, 0),
         Target::SkipWithOthers { record, others } => return skip::plan(session, &group, scope, Some(record), others),
-        Target::File(bytes) => {
+        Target::File(text) => {
             let invalid = |why| Failure::usage(format!("cannot read offsets from the file: {why}"));
-            let file = OffsetsFile::parse(&bytes, Some(&group)).map_err(invalid)?;
+            let file = OffsetsFile::parse(&text, Some(&group)).map_err(invalid)?;
             return reset::plan_restore(&mut session.cluster, &group, &file);
         }
     };

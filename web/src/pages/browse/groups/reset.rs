@@ -6,6 +6,7 @@ use lab_browse::{
     groups::{Finding, Group, Kind, Method, PreviewReset, ResetOffsets, Target},
     time::Clock,
 };
+use lab_common::decoded::Comments;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -53,7 +54,7 @@ pub(super) struct Form {
     typed_at_ms: i64,
     /// The number of other records that the user has agreed to skip with the record at `value`.
     others: usize,
-    file: Option<Vec<u8>>,
+    file: Option<String>,
     removes_members: bool,
 }
 
@@ -236,7 +237,7 @@ fn members(kind: Kind, form: &UseStateHandle<Form>) -> Html {
 
 #[derive(Properties, PartialEq)]
 struct FileProps {
-    on_read: Callback<Option<Vec<u8>>>,
+    on_read: Callback<Option<String>>,
 }
 
 #[component]
@@ -250,8 +251,8 @@ fn FileField(props: &FileProps) -> Html {
             on_read.emit(None);
             action.run(async move {
                 let Some(chosen) = chosen else { return Ok(()) };
-                let bytes = file::read_bytes(&chosen, MAX_FILE_MEGABYTES).await;
-                on_read.emit(Some(bytes.map_err(|why| format!("Cannot read {}: {why}.", chosen.name()))?));
+                let text = file::read_checked(&chosen, MAX_FILE_MEGABYTES, Comments::None).await;
+                on_read.emit(Some(text.map_err(|why| format!("Cannot read {}: {why}.", chosen.name()))?));
                 Ok(())
             });
         }

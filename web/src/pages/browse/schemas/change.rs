@@ -1,6 +1,7 @@
 //! The dialogs that register and delete a schema.
 
 use lab_browse::schemas::{CheckSchema, DeleteSchema, Reference, RegisterSchema, SchemaCheck, Verdict, Version};
+use lab_common::decoded::Comments;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
@@ -93,7 +94,7 @@ fn load(form: &UseStateHandle<RegisterSchema>, action: &Action) -> Callback<Even
         };
         let on_read = on_read.clone();
         action.run(async move {
-            let text = file::read(&chosen, MAX_FILE_MEGABYTES).await;
+            let text = file::read_checked(&chosen, MAX_FILE_MEGABYTES, Comments::Slashes).await;
             on_read.emit((chosen.name(), text.map_err(|why| format!("Cannot read {}: {why}.", chosen.name()))?));
             Ok(())
         });

@@ -4,6 +4,7 @@ use lab_browse::{
     formats::{CheckSchemaFiles, DataFormat, Formats, SchemaFile, SchemaFiles},
     records::ReadRecords,
 };
+use lab_common::decoded::Comments;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -186,7 +187,7 @@ async fn read(input: &HtmlInputElement) -> Result<Vec<SchemaFile>, String> {
     }
     let mut files = Vec::new();
     for file in (0..chosen.length()).filter_map(|index| chosen.item(index)) {
-        let text = file::read(&file, MAX_FILE_MEGABYTES).await;
+        let text = file::read_checked(&file, MAX_FILE_MEGABYTES, Comments::Slashes).await;
         files.push(SchemaFile {
             text: text.map_err(|why| format!("Cannot read {}: {why}.", file.name()))?,
             name: file.name(),
