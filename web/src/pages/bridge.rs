@@ -19,7 +19,7 @@ use crate::state::{
 /// - `act(action)` returns null or an error message. With a live cluster it returns a promise of that. `until
 ///   CONDITION` and `wait 5s` run the simulation until then.
 /// - `bench(run)` takes `{scenario, seed, seconds, linger}` and returns what `kafka-lab sim --json` prints, or throws
-///   on invalid input.
+///   on invalid input. With `{session}`, it replays that link instead.
 /// - `replay(base64)` takes a base64 recording from `kafka-lab up --record` and returns `{node, program, hash, inputs,
 ///   matches, why}`.
 pub fn install(lab: &Lab) {
