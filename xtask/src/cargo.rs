@@ -31,7 +31,17 @@ pub fn build_checked(sh: &Shell) -> Cmd<'_> {
 /// Returns the `cargo test` command for the workspace's `checked` profile. It passes `--no-fail-fast`, so that one run
 /// reports all failures.
 pub fn test_checked(sh: &Shell) -> Cmd<'_> {
-    let test = as_from_a_shell(cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}"));
+    test_checked_with(sh, &HOST)
+}
+
+/// Like [`test_checked`], for the page's tests. They share the engine's build only while `lab-web` enables no further
+/// feature of a crate that the engine or its macros depend on.
+pub(crate) fn test_web(sh: &Shell) -> Cmd<'_> {
+    test_checked_with(sh, &["--workspace", "--exclude", "xtask*", "--features=kafka-lab/mutations", "--bin=lab-web"])
+}
+
+fn test_checked_with<'a>(sh: &'a Shell, selection: &[&str]) -> Cmd<'a> {
+    let test = as_from_a_shell(cmd!(sh, "cargo test --profile checked --no-fail-fast {selection...}"));
     with_unoptimized_tests(test.envs([page()]))
 }
 
@@ -41,8 +51,8 @@ pub(crate) fn test_plain(sh: &Shell) -> Cmd<'_> {
 }
 
 /// Makes the command `cargo` compile test executables without optimization, whatever its profile.
-pub fn with_unoptimized_tests(cargo: Cmd<'_>) -> Cmd<'_> {
-    cargo.env("RUSTC_WRAPPER", crate::root().join("xtask/rustc-wrapper.sh"))
+fn with_unoptimized_tests(cargo: Cmd<'_>) -> Cmd<'_> {
+    cargo.env("RUSTC_WRAPPER", crate::root().join("xtask/unoptimized-tests.sh"))
 }
 
 /// Removes the variables that `cargo run` set for xtask. The build script of `ring` watches them, so a developer who

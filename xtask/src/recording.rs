@@ -1,4 +1,4 @@
-//! Short recordings of real nodes, for the test that replays them on wasm32.
+//! Short recordings of real and simulated nodes, which the stage `wasm` replays in the page's module.
 
 use std::{
     io::{BufRead, BufReader},
@@ -11,11 +11,16 @@ use xshell::{Shell, cmd};
 
 use crate::{cluster, peer};
 
-/// Records the inputs of a real controller and broker for the WASM replay test, and checks that the native binary can
-/// replay them. The broker is killed and restarted once.
-///
-/// Returns the path of a file with all recordings, each prefixed by its length as a little-endian `u64`.
-pub(crate) fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
+/// Records the inputs of a simulated controller and broker, and returns the files.
+pub(crate) fn of_simulated_nodes(sh: &Shell, binary: &Path) -> Result<Vec<PathBuf>> {
+    let dir = crate::target().join("recorded-simulation");
+    sh.remove_path(&dir)?;
+    cmd!(sh, "{binary} sim --scenario one-broker --seed 3 --for 8s --record {dir}").quiet().run()?;
+    Ok(sh.read_dir(dir)?)
+}
+
+/// Records the inputs of a real controller and broker, and returns the files. The broker is killed and restarted once.
+pub(crate) fn of_real_nodes(sh: &Shell, binary: &Path) -> Result<Vec<PathBuf>> {
     let dir = crate::target().join("recorded");
     sh.remove_path(&dir)?;
     let port = cluster::free_range()?;
@@ -34,20 +39,18 @@ pub(crate) fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     lived?;
     ensure!(ended.success(), "the recorded cluster exited with {ended}");
 
-    let mut bundle = Vec::new();
+    let mut files = Vec::new();
+    let mut inputs = 0;
     for (name, clean) in [("node-101/recording", true), ("node-1/recording", false), ("node-1/recording.2", true)] {
         let path = dir.join(name);
         let printed = cmd!(sh, "{binary} replay {path} --json").quiet().read()?;
         let replayed: serde_json::Value = serde_json::from_str(&printed)?;
         ensure!(replayed["ended"] == clean, "{name} should have ended {}cleanly", if clean { "" } else { "un" });
-        println!("the native binary replays {} inputs of {name} to {}", replayed["inputs"], replayed["hash"]);
-        let bytes = std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
-        bundle.extend((bytes.len() as u64).to_le_bytes());
-        bundle.extend(bytes);
+        inputs += replayed["inputs"].as_u64().context("replay printed no number of inputs")?;
+        files.push(path);
     }
-    let path = dir.join("recordings");
-    std::fs::write(&path, bundle)?;
-    Ok(path)
+    ensure!(inputs > 300, "the real nodes recorded only {inputs} inputs");
+    Ok(files)
 }
 
 /// Waits until the `kafka-lab up` process is ready, then runs the workload to be recorded. The workload produces 100

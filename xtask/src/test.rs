@@ -292,9 +292,6 @@ fn install_tools(options: &Options<'_>) -> Result<Tools> {
     if selected.iter().any(|stage| stage.name == "trunk") {
         tools.add_trunk()?;
     }
-    if selected.iter().any(|stage| ["web", "wasm"].contains(&stage.name)) && tools::which("node").is_some() {
-        tools::ensure_wasm_test_runner()?;
-    }
     Ok(tools)
 }
 

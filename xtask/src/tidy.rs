@@ -74,10 +74,6 @@ fn check(file: &Path, text: &str) -> Vec<String> {
         if text.lines().count() > MAX_LINES {
             complaints.push(format!("more than {MAX_LINES} lines: split the file"));
         }
-        let runs_in_wasm = name.starts_with("web/") && !name.starts_with("web/src/state/lab/scripts/");
-        if runs_in_wasm && text.contains("#[test]") && !text.contains("wasm_bindgen_test as test") {
-            complaints.push("in WASM no test runs without `use wasm_bindgen_test::wasm_bindgen_test as test`".into());
-        }
         match without_tests(text).parse::<proc_macro2::TokenStream>() {
             Ok(code) => {
                 for rule in [layers::check, names::check, disposal::check] {
@@ -141,7 +137,6 @@ mod tests {
         assert_eq!(rs("//! Fine.\n"), 0);
         assert_eq!(rs("fn a() {}\n"), 1);
         assert_eq!(rs("//! No end."), 1);
-        assert_eq!(check(Path::new("web/a.rs"), "//! x\n#[test]\nfn a() {}\n").len(), 1);
         assert_eq!(rs("//! x\nfn a() { todo!() }\n"), 1);
         assert_eq!((rs(&"//! x\n".repeat(600)), rs(&"//! x\n".repeat(601))), (0, 1));
         assert_eq!(check(Path::new("a.md"), "# One\n# Two\n").len(), 1);

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 pub use xtask_page::tools::{WASM, ensure_target, print_status, shell};
 use xtask_page::tools::{cargo_home, home};
@@ -111,25 +111,13 @@ impl Tools {
     }
 }
 
-/// Installs wasm-bindgen-cli, whose runner runs tests as WASM under Node.
-pub fn ensure_wasm_test_runner() -> Result<()> {
-    let (sh, bindgen) = (&shell()?, locked_version("wasm-bindgen")?);
-    if !version_is(sh, "wasm-bindgen", &bindgen) {
-        print_status("installing wasm-bindgen-cli");
-        // Its default feature is TLS for remote browsers, whose C library would be most of the build.
-        cargo_install(sh, &["wasm-bindgen-cli", "--version", &bindgen, "--no-default-features"])?;
-    }
-    Ok(())
-}
-
 /// Runs `cargo xtask tools`, which installs everything that any stage needs.
 pub fn ensure_all() -> Result<()> {
     ensure_target(&shell()?, WASM)?;
     let mut tools = ensure_common()?;
     tools.add_script_linters()?;
     tools.add_other_browsers()?;
-    tools.add_trunk()?;
-    ensure_wasm_test_runner()
+    tools.add_trunk()
 }
 
 /// Installs as many as possible of the tools that several stages need.
@@ -268,26 +256,6 @@ pub(crate) fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     }
     sh.remove_path(built)?;
     Ok(())
-}
-
-fn version_is(sh: &Shell, tool: &str, version: &str) -> bool {
-    which(tool).is_some()
-        && cmd!(sh, "{tool} --version")
-            .quiet()
-            .ignore_stderr()
-            .read()
-            .is_ok_and(|out| out.split_whitespace().any(|w| w == version))
-}
-
-/// Returns a package's version in Cargo.lock. The wasm-bindgen library and CLI must have the same version.
-fn locked_version(package: &str) -> Result<String> {
-    let lock = std::fs::read_to_string(crate::root().join("Cargo.lock")).context("reading Cargo.lock")?;
-    let mut lines = lock.lines().skip_while(|line| *line != format!("name = \"{package}\""));
-    let version = lines.nth(1).and_then(|line| line.strip_prefix("version = \"")?.strip_suffix('"'));
-    match version {
-        Some(version) => Ok(version.to_owned()),
-        None => bail!("Cargo.lock does not contain {package}"),
-    }
 }
 
 /// Finds an executable among this project's tools, on PATH, or in cargo's `bin` directory, in that order.

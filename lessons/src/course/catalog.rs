@@ -16,13 +16,13 @@ pub fn install_catalog(catalog: Catalog) {
     assert!(CATALOG.set(catalog).is_ok(), "the catalog must be installed before its first use");
 }
 
-#[cfg(any(feature = "folders", not(feature = "external-catalog")))]
+#[cfg(feature = "folders")]
 pub(crate) fn get() -> &'static Catalog {
     let compiled = include_str!(concat!(env!("OUT_DIR"), "/catalog.json"));
     CATALOG.get_or_init(|| serde_json::from_str(compiled).expect("the build script wrote a catalog"))
 }
 
-#[cfg(all(feature = "external-catalog", not(feature = "folders")))]
+#[cfg(not(feature = "folders"))]
 pub(crate) fn get() -> &'static Catalog {
     CATALOG.get().expect("the page has installed its catalog")
 }

@@ -308,8 +308,6 @@ pub(crate) fn with_current_names(address: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

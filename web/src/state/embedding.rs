@@ -159,8 +159,6 @@ pub(crate) fn seconds(ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

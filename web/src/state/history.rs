@@ -129,8 +129,6 @@ fn survives_pruning(event: &Event) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

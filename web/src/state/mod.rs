@@ -11,8 +11,6 @@ pub(crate) mod history;
 pub(crate) mod lab;
 pub(crate) mod library;
 pub(crate) mod model;
-#[cfg(all(test, target_family = "wasm"))]
-mod node_scripts;
 pub(crate) mod path;
 pub(crate) mod saved;
 pub(crate) mod settings;

@@ -154,7 +154,6 @@ fn finish(path: &LearningPath) -> NextLink {
 #[cfg(test)]
 mod tests {
     use lab_lessons::course::paths;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

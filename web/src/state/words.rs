@@ -84,7 +84,6 @@ mod tests {
         command::ConsumerCommand,
         view::{ClientView, ConsumerView},
     };
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! The stages of `cargo xtask test`. Each returns the checks that it skipped.
 
-use anyhow::{Context, Result, bail};
-use xshell::{Cmd, Shell, cmd};
+use anyhow::{Context, Result, ensure};
+use xshell::{Shell, cmd};
 use xtask_page::{module::committed, page::Profile};
 
 use super::{
@@ -323,51 +323,35 @@ pub(super) fn plain(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
-/// Runs the page's unit tests and the scripts of its controller as WASM under Node. Rendering is not covered here,
-/// because the `browser` stage tests it. Also tests the last step of the module's build.
+/// Runs the page's unit tests and the scripts of its controller on the host. Rendering is not covered here, because the
+/// `browser` stage tests it. Also tests the last step of the module's build.
 pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
-    let skips = missing(WHOLE_STAGE, &["node"]);
-    if skips.is_empty() {
-        test_wasm(sh)?.args(["--bin", "lab-web"]).run()?;
-    }
-
+    tune_allocator(sh);
+    // As in `lessons`, only the tests get the lowest priority.
+    timed(cargo::test_web(sh)).env(timing::NICENESS, "19").run()?;
     cargo::low_priority(sh).args(["test", "--package", "xtask-bindings"]).run()?;
-
-    // The same scripts, as a developer runs them. This build shares nothing with the other stages.
-    if is_full(sh) || !skips.is_empty() {
-        cargo::low_priority(sh).args(["test", "--package", "lab-web"]).run()?;
-    }
-    Ok(skips)
+    Ok(Vec::new())
 }
 
-/// Checks in Node.js that the WASM build behaves like the native build. It runs the same scripted simulations, and
-/// replays a saved simulation and the recorded inputs of real nodes.
+/// Checks in Chromium that the page's module computes the same hashes as the native binary, for sessions and for the
+/// recordings of real and simulated nodes.
 pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
-    let skips = missing(WHOLE_STAGE, &["node"]);
+    let skips = missing(WHOLE_STAGE, &["node", "perl", "chromium", "chromedriver"]);
     if !skips.is_empty() {
         return Ok(skips);
     }
-    let binary = Build::Checked.binary();
-    let session = sh.read_file("core/testdata/golden/session.txt")?;
-    let session = session.trim();
-    let printed = cmd!(sh, "{binary} replay {session} --json").quiet().read()?;
-    let last: serde_json::Value = serde_json::from_str(printed.lines().last().unwrap_or_default())?;
-    let Some(hash) = last["hash"].as_str() else { bail!("replay printed no hash: {printed}") };
-    println!("the native binary ends the session with {hash}");
-    let recordings = recording::make(sh, &binary)?;
-    test_wasm(sh)?.arg("--test=golden").env("LAB_GOLDEN_HASH", hash).env("LAB_RECORDINGS", recordings).run()?;
-    Ok(skips)
-}
+    xtask_page::page::build(sh, Profile::Soonest)?;
 
-/// Returns a `cargo test` command that runs the tests of `lab-web` and `lab-core` as WASM. It uses the same Cargo
-/// profile as the web page's build, so that the core crates are not compiled again.
-fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
-    tools::ensure_target(sh, tools::WASM)?;
-    let test = cargo::low_priority(sh).args(["test", "--profile", "wasm-quick", "--target", tools::WASM]);
-    // The tests embed the lessons, so they cannot share the page's build of that crate, and optimizing it would not pay.
-    let test = test.arg("--config=profile.wasm-quick.package.lab-lessons.opt-level=0");
-    let runner = ("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner");
-    Ok(cargo::with_unoptimized_tests(test).args(["--package", "lab-web", "--package", "lab-core"]).envs([runner]))
+    let script = sh.read_file("core/testdata/sim/wasm.txt")?;
+    let links = Vec::from_iter(script.lines().filter_map(|line| line.strip_prefix("replay ")?.split(' ').next()));
+    ensure!(!links.is_empty(), "core/testdata/sim/wasm.txt replays no session");
+    let session = sh.read_file("core/testdata/golden/session.txt")?;
+
+    let binary = Build::Checked.binary();
+    let recordings = [recording::of_real_nodes(sh, &binary)?, recording::of_simulated_nodes(sh, &binary)?].concat();
+    let compare = cmd!(sh, "node web/js/journeys/hashes.js {binary} {links...}").arg(session.trim()).args(recordings);
+    compare.env("JOURNEY_PAGE", xtask_page::page::directory()).quiet().run()?;
+    Ok(skips)
 }
 
 /// Type-checks the binary, the tasks and all their tests for macOS, and `cargo xtask lab` for Windows.

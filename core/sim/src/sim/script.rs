@@ -1,5 +1,4 @@
-//! Scripted tests. A block consists of commands, `----`, their output, and a blank line. The interpreter does no file
-//! I/O, so the same scripts run on wasm32.
+//! Scripted tests. A block consists of commands, `----`, their output, and a blank line.
 //!
 //! | command | effect |
 //! |---|---|

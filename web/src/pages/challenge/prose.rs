@@ -48,8 +48,6 @@ fn blocks(text: &str) -> Vec<Block<'_>> {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

@@ -145,7 +145,6 @@ fn explain_stopped_consumer(round: &mut RoundReport) {
 #[cfg(test)]
 mod tests {
     use lab_grader::report::Violation;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -57,7 +57,6 @@ pub(crate) fn columns<'a>(rows: &'a [Rc<Record>], filter: &str, width_px: usize)
 #[cfg(test)]
 mod tests {
     use lab_browse::records::Content;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -81,8 +81,6 @@ pub(crate) fn spaced(bytes: &[u8]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

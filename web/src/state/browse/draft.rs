@@ -195,7 +195,7 @@ impl Draft {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
+    use lab_runtime::live::to_hex;
 
     use super::*;
 

@@ -48,8 +48,6 @@ pub(crate) fn excerpt(text: &str, count: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

@@ -74,8 +74,6 @@ pub(crate) fn format_options(formats: &Formats) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::base::route::Browse;
 

@@ -305,8 +305,6 @@ async fn report(shared: &Shared, problem: Problem) {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     fn newest(offsets: std::ops::Range<i64>) -> Page {

@@ -132,7 +132,6 @@ impl<'a> Explanation<'a> {
 #[cfg(test)]
 pub(super) mod tests {
     use lab_grader::report::RecordRow;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -331,8 +331,6 @@ impl<'a> Window<'a> {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::challenge::explanation::tests::round;
 

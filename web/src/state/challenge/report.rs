@@ -73,8 +73,6 @@ fn check_indexes(round: &RoundReport) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     fn file(verdict: &str, rounds: &str) -> String {

@@ -34,7 +34,7 @@ mod requests;
 mod run_until;
 mod sandbox;
 #[cfg(test)]
-pub(super) mod scripts;
+mod scripts;
 mod snapshot;
 mod steps;
 mod time;

@@ -300,8 +300,6 @@ fn shuffle(offers: &mut [(usize, String)], lesson: &str, step: &str) {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

@@ -124,7 +124,6 @@ pub enum Family {
 #[cfg(test)]
 mod tests {
     use lab_common::sorted::SortedSet;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use lab_runtime::machine::Listener;
 

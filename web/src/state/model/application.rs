@@ -80,8 +80,6 @@ pub(crate) fn with_labels(text: &str, view: &ClusterView, lesson: &Lesson) -> St
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Sim;
 

@@ -480,7 +480,6 @@ fn ends(kind: &EventKind) -> bool {
 mod tests {
     use lab_common::sorted::SortedSet;
     use lab_runtime::view::Action;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
     use crate::state::backend::{Sim, Step};

@@ -42,7 +42,6 @@ pub(crate) fn split_window(key: &str) -> (&str, Option<i64>) {
 mod tests {
 
     use lab_common::sorted::SortedSet;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

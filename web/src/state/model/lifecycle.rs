@@ -163,7 +163,6 @@ impl RecordTracker<'_> {
 mod tests {
     use lab_common::id::TopicPartition;
     use lab_runtime::machine::Time;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -193,8 +193,6 @@ pub fn nodes_up_summary(view: &ClusterView) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::{backend::Sim, words::with_names};
 

@@ -40,8 +40,6 @@ pub(crate) fn racks(view: &ClusterView) -> Vec<Rack> {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::{backend::Sim, model::list};
 

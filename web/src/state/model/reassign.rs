@@ -28,8 +28,6 @@ pub(crate) fn action(partition: &PartitionView, from: NodeId, to: NodeId) -> Act
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Sim;
 

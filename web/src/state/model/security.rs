@@ -67,8 +67,6 @@ pub(crate) fn quota_cells(quota: &QuotaView) -> [String; 2] {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Sim;
 

@@ -196,8 +196,6 @@ impl SavedProgress {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     fn answer(lesson: &str, number: usize, right: bool) -> Answer {

@@ -100,8 +100,6 @@ fn move_attempt(attempt: &mut InterviewAttempt) {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::saved::Status;
 

@@ -235,8 +235,6 @@ pub(crate) fn level_gap(a: &str, b: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     fn answer(lesson: &str, number: usize, right: bool) -> Answer {

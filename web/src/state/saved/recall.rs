@@ -61,8 +61,6 @@ impl SavedProgress {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     const DAY_MS: f64 = 86_400_000.0;

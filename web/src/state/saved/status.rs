@@ -90,8 +90,6 @@ impl SavedProgress {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::saved::LessonProgress;
 

@@ -30,8 +30,6 @@ pub(super) fn show_button(draft: &Draft, textarea: &NodeRef) -> Option<Html> {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

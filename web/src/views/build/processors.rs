@@ -37,8 +37,6 @@ pub(super) fn help() -> Html {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Draft;
 

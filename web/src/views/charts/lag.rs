@@ -148,7 +148,6 @@ fn offset_commit<'a>(event: &'a Event, id: &str) -> Option<(&'a TopicPartition, 
 #[cfg(test)]
 mod tests {
     use lab_runtime::{machine::Time, view::Action};
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
     use crate::state::backend::Sim;

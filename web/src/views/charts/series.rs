@@ -297,7 +297,6 @@ impl Chart {
 #[cfg(test)]
 mod tests {
     use lab_common::id::{EventId, NodeId};
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -105,8 +105,6 @@ fn sentence(text: &str) -> Html {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Sim;
 

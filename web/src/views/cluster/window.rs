@@ -73,8 +73,6 @@ impl Window {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     /// Draws each log in a window of five places: its offsets, `_` for each that it lacks, and a count of the later ones.

@@ -87,8 +87,6 @@ fn destinations(view: &ClusterView) -> SortedSet<String> {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Sim;
 

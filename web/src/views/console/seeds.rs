@@ -186,8 +186,6 @@ fn address(props: &SeedsProps, seed: u64, side: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

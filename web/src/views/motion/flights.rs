@@ -200,8 +200,6 @@ fn key_label(key: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Sim;
 

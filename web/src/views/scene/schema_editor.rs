@@ -177,8 +177,6 @@ fn sentence(clause: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     /// The lesson's question `optional` has these options.

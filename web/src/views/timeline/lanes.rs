@@ -476,8 +476,6 @@ fn clients(events: &[Event], scale: &Scale, y: f64) -> Html {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
     use crate::state::backend::Sim;
 

@@ -162,8 +162,6 @@ mod tests {
     use lab_common::id::{EventId, NodeId};
     use lab_runtime::trace::EventKind;
 
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     fn event(ms: u64, kind: EventKind) -> Event {

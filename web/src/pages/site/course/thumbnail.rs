@@ -131,7 +131,6 @@ fn markup(shape: &Shape) -> String {
 #[cfg(test)]
 mod tests {
     use lab_lessons::course::{LearningPath, paths};
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -223,8 +223,6 @@ fn Reference(ReferenceProps { chapter, target }: &ReferenceProps) -> Html {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     #[test]

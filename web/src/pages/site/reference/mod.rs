@@ -151,8 +151,6 @@ pub(super) fn rows<const N: usize>(table: &'static str) -> impl Iterator<Item = 
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     fn article(chapter: Chapter, name: &str) -> &'static Article {

@@ -94,7 +94,6 @@ fn readable(name: &str, value: &str) -> Option<String> {
 mod tests {
     use lab_client::client::{ConsumerConfig, ProducerConfig};
     use lab_lessons::handbook;
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 

@@ -247,12 +247,7 @@ mod tests {
     use std::sync::LazyLock;
 
     use lab_diagnosis::moves::PRESETS;
-    use lab_lessons::{
-        course::catalog::course_entries,
-        handbook::{self, error_pages, worked_designs},
-        interview::answers,
-    };
-    use wasm_bindgen_test::{console_log, wasm_bindgen_test as test};
+    use lab_lessons::{answers, course_entries, error_pages, handbook, worked_designs};
 
     use super::*;
 
@@ -348,7 +343,7 @@ mod tests {
             answered += usize::from(addresses(title).iter().take(3).any(is_answer));
         }
 
-        console_log!("{name}: {answered} of {covered} covered symptoms have an answer among the first three results");
+        println!("{name}: {answered} of {covered} covered symptoms have an answer among the first three results");
         100 * answered / covered
     }
 

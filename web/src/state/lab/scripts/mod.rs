@@ -46,16 +46,15 @@ use crate::state::{saved::Readiness, words};
 const FRAME_MS: f64 = 250.0;
 const MAX_FRAMES: usize = 2000;
 const DAY_MS: f64 = 86_400_000.0;
-pub(crate) const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/lab");
+const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/lab");
 
-#[cfg(not(target_family = "wasm"))]
 #[test]
 fn scripts() {
     lab_testkit::run_scripts(DIRECTORY, new_tab);
 }
 
 /// Returns a function that runs a script's commands in a new tab.
-pub(crate) fn new_tab() -> impl FnMut(&str) -> String {
+fn new_tab() -> impl FnMut(&str) -> String {
     let mut tab = Tab::default();
     move |command| tab.run(command)
 }

@@ -174,8 +174,6 @@ fn contains(outer: Rect, inner: Rect) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use super::*;
 
     const SIZE: [(f64, f64); 1] = [(150.0, 30.0)];

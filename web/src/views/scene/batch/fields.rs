@@ -219,7 +219,6 @@ fn is_lit(props: &BatchFieldsProps, part: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use lab_protocol::wire::batch::{Batch, BatchBuilder};
-    use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 
