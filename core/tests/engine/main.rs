@@ -1,7 +1,7 @@
 //! The tests of whole simulated clusters. They share one executable, because each would link all of core again. Select a
 //! module with a filter, as in `--test engine datadriven`.
 //!
-//! `wire` stays apart because it replaces the allocator, and `golden` because it also runs as WASM.
+//! `wire` stays apart because it replaces the allocator.
 
 mod acls;
 mod answers;
@@ -13,6 +13,7 @@ mod determinism;
 mod dynamic_config;
 mod frameworks;
 mod fuzz;
+mod golden;
 mod group_client;
 mod lag_status;
 mod limits;

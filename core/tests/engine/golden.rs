@@ -9,7 +9,7 @@ use lab_sim::{
 
 /// A saved simulator session, encoded as in a share link. During the session, the cluster loses a partition leader, has
 /// a follower cut off from the network, and loses the quorum leader. It then recovers.
-const SESSION: &str = include_str!("../testdata/golden/session.txt");
+const SESSION: &str = include_str!("../../testdata/golden/session.txt");
 
 #[test]
 fn a_session_ends_in_the_same_hash() {
