@@ -37,7 +37,6 @@ fn request(rng: &mut Rng, key: ApiKey, version: i16, palette: &random::Palette) 
 /// panic caused by a request fails the test.
 fn try_all(base: &World, node: NodeId, listener: Listener, key: ApiKey, palette: &random::Palette) {
     let mut world = base.clone();
-    let node = world.index(node).expect("a node of the scenario");
     let versions = key.versions().expect("an advertised API");
     for version in versions {
         for seed in 0..ROUNDS {
@@ -45,8 +44,8 @@ fn try_all(base: &World, node: NodeId, listener: Listener, key: ApiKey, palette:
             let bytes = request(&mut rng, key, version, palette);
             let conn = ConnId(1_000_000 + version as u64 * ROUNDS + seed);
             let (peer, principal) = ("10.0.0.1:4444".into(), "User:ANONYMOUS".into());
-            world.dispatch(node, Input::Opened { conn, listener: Some(listener), peer, principal }, None);
-            world.dispatch(node, Input::Frame { conn, bytes, cause: None }, None);
+            world.inject(node, Input::Opened { conn, listener: Some(listener), peer, principal });
+            world.inject(node, Input::Frame { conn, bytes, cause: None });
             world.run_for(10);
         }
         world.run_for(1_000);
@@ -71,7 +70,7 @@ fn no_request_ends_another_controller() {
 
 fn try_node(node: i32, listener: Listener) {
     let base = running();
-    let orders = *base.topic_names.iter().find(|(_, name)| *name == "orders").expect("a topic orders").0;
+    let orders = base.topic_id("orders").expect("a topic orders");
     let plausible = random::Palette {
         texts: vec!["orders".into(), "".into(), "retention.ms".into(), "1".into()],
         ids: vec![orders, Uuid::ZERO, Uuid::METADATA_TOPIC],

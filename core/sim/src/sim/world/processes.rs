@@ -1,6 +1,6 @@
 //! The process lifecycle: start, input dispatch, timers, pause and exit.
 
-use lab_common::id::EventId;
+use lab_common::id::{EventId, NodeId, Uuid};
 use lab_runtime::{
     machine::{Ctx, Input, Machine, Time},
     trace::EventKind,
@@ -79,6 +79,18 @@ impl World {
         }
         self.perform_outputs(ix);
         Ok(())
+    }
+
+    /// Delivers `input` to `node` without the network, for tests. The session does not record it.
+    #[doc(hidden)]
+    pub fn inject(&mut self, node: NodeId, input: Input) {
+        self.dispatch(self.index(node).expect("a node of the scenario"), input, None);
+    }
+
+    /// Returns the ID of the topic `name`, for the requests of tests.
+    #[doc(hidden)]
+    pub fn topic_id(&self, name: &str) -> Option<Uuid> {
+        self.topic_names.iter().find(|(_, known)| *known == name).map(|(id, _)| *id)
     }
 
     /// Delivers one input to the process on node `ix`, and carries out its outputs, such as sends and disk syncs.
