@@ -5,6 +5,7 @@
 
 mod acls;
 mod answers;
+mod any_request;
 mod controls;
 mod corrupt_batch;
 mod datadriven;

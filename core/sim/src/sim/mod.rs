@@ -5,8 +5,6 @@
 //! (saving, sharing and rewinding a run), `check` (invariants) and `fuzz` (the search for violations).
 
 mod action;
-#[cfg(test)]
-mod any_request_tests;
 pub mod check;
 pub mod compare;
 mod console;

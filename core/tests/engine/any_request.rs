@@ -6,9 +6,8 @@ use fastrand::Rng;
 use lab_common::id::{ConnId, NodeId, Uuid};
 use lab_protocol::wire::{api::ApiKey, header::RequestHeader, message::Message};
 use lab_runtime::machine::{Input, Listener, Time};
+use lab_sim::sim::{Scenario, World};
 use lab_testkit::random;
-
-use super::{Scenario, World};
 
 const ROUNDS: u64 = 5;
 
