@@ -12,6 +12,8 @@ use lab_lessons::{
     },
 };
 
+use crate::frames::steps::{COURSE, chosen_names};
+
 /// Returns the files of `scaling-out` with `from` replaced by `to`.
 fn edited(from: &str, to: &str) -> LessonFiles {
     let mut files = *FOLDERS.iter().find(|files| files.name == "scaling-out").expect("a lesson");
@@ -26,7 +28,7 @@ fn runs(lesson: &Lesson, last_step: usize) -> Vec<Rc<StepRun>> {
     runs
 }
 
-fn bands(lesson: &Lesson, run: &StepRun) -> Vec<Band> {
+pub(crate) fn bands(lesson: &Lesson, run: &StepRun) -> Vec<Band> {
     let rows = run.plan.draw(lesson, &run.ending.progress, true).rows;
     rows.into_iter().flat_map(|row| if let Body::Bands(bands) = row.body { bands } else { Vec::new() }).collect()
 }
@@ -45,29 +47,21 @@ fn traffic(lesson: &Lesson, run: &StepRun) -> [Traffic; 2] {
 fn a_state_has_one_colour_in_the_whole_course_and_differs_from_the_next() {
     let mut shades: BTreeMap<String, StateColour> = BTreeMap::new();
     let mut faults = Vec::new();
-    for files in FOLDERS.iter().filter(|files| files.lesson.contains("\"bands\"")) {
-        let lesson = Lesson::read(files).expect("a lesson");
-        let mut runs = runs(&lesson, lesson.steps.len() - 1);
-        for (index, step) in lesson.steps.iter().enumerate() {
-            if let Some(spec) = step::of(step).filter(|it| it.play.is_some()) {
-                runs.push(StepRun::of_try(&lesson, index, &spec.starting_knobs()).expect("a try").into());
+    for (step, band) in COURSE.bands.iter().filter(|(_, band)| band.scale.is_none()) {
+        for period in &band.periods {
+            let first = *shades.entry(period.text.clone()).or_insert(period.shade());
+            if first != period.shade() {
+                faults.push(format!("{step}: {} has a second colour", period.text));
             }
         }
-
-        for band in runs.iter().flat_map(|run| bands(&lesson, run)).filter(|band| band.scale.is_none()) {
-            for period in &band.periods {
-                let first = *shades.entry(period.text.clone()).or_insert(period.shade());
-                if first != period.shade() {
-                    faults.push(format!("{}: {} has a second colour", files.name, period.text));
-                }
-            }
-            for [a, b] in band.periods.array_windows().filter(|[a, b]| a.shade() == b.shade()) {
-                faults.push(format!("{}: {} looks like {}", files.name, a.text, b.text));
-            }
+        for [a, b] in band.periods.array_windows().filter(|[a, b]| a.shade() == b.shade()) {
+            faults.push(format!("{step}: {} looks like {}", a.text, b.text));
         }
     }
 
-    assert_eq!([shades["Succeed"], shades["Stalled"]], [StateColour::Healthy, StateColour::Fault]);
+    if chosen_names().is_none() {
+        assert_eq!([shades["Succeed"], shades["Stalled"]], [StateColour::Healthy, StateColour::Fault]);
+    }
     assert!(faults.is_empty(), "rename the state, or list it in core/picture/src/rows/series.rs: {faults:#?}");
 }
 

@@ -5,7 +5,7 @@
 
 mod presets;
 mod rules;
-mod steps;
+pub(crate) mod steps;
 mod stories;
 mod systems;
 mod text;

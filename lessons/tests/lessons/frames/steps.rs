@@ -3,15 +3,15 @@
 //! `flights.txt` lists the flights and timers of each. After an intended change, run this with `REWRITE=1` and review the diff.
 //! `LESSON=NAME,NAME` plays only those lessons, and prints their flights instead.
 
-use std::fmt::Write;
+use std::{fmt::Write, sync::LazyLock};
 
 use fastrand::Rng;
 use lab_lessons::{
     course::library::lessons,
     format::model::Lesson,
     step::{
-        self, LinkKind, StepRun, Surroundings,
-        picture::{Body, Picture, RecordStatusKind, TileKind, Tone},
+        LinkKind, StepRun, Surroundings,
+        picture::{Band, Body, Picture, RecordStatusKind, TileKind, Tone},
         places,
         scheduler::{PREMISE_MS, StepScheduler},
     },
@@ -28,6 +28,7 @@ use super::{
     rules::{self, Commitments, Verdict, require},
     systems, text, tiers,
 };
+use crate::charts;
 
 /// Shorter than any flight.
 pub const TICK_MS: f64 = 250.0;
@@ -259,14 +260,23 @@ fn chosen_lessons() -> Vec<Lesson> {
     chosen
 }
 
-fn chosen_names() -> Option<String> {
+pub(crate) fn chosen_names() -> Option<String> {
     std::env::var("LESSON").ok().filter(|names| names != "all")
 }
 
-#[test]
-fn every_frame_of_every_step_is_true() {
-    let mut faults = Vec::new();
-    let mut listing = String::new();
+/// What playing each step of the chosen lessons has shown.
+#[derive(Default)]
+pub(crate) struct Course {
+    /// The text of `flights.txt`.
+    listing: String,
+    faults: Vec<String>,
+    /// The bands at each step's ending, with the names of the lesson and the step.
+    pub bands: Vec<(String, Band)>,
+}
+
+/// The tests that need every step share this, because simulating the course takes minutes.
+pub(crate) static COURSE: LazyLock<Course> = LazyLock::new(|| {
+    let mut course = Course::default();
     for lesson in chosen_lessons() {
         let mut runs = Vec::new();
         step::runs_up_to(&lesson, lesson.steps.len() - 1, &mut runs).expect("its steps run");
@@ -277,16 +287,28 @@ fn every_frame_of_every_step_is_true() {
         }
 
         for run in &runs {
-            let name = format!("{} {}", lesson.name, lesson.steps[run.step].name);
-            let played = play(&lesson, run);
-            write!(listing, "{name}, {:.0} s\n{}", played.scheduler.length() / 1000.0, summary(&played.frames))
-                .unwrap();
-            faults.extend(
-                check_spec(&lesson, run, &played).iter().chain(&played.faults).map(|it| format!("{name}: {it}")),
-            );
+            course.add(&lesson, run);
         }
     }
+    course
+});
 
+impl Course {
+    fn add(&mut self, lesson: &Lesson, run: &StepRun) {
+        let name = format!("{} {}", lesson.name, lesson.steps[run.step].name);
+        let played = play(lesson, run);
+        let seconds = played.scheduler.length() / 1000.0;
+        write!(self.listing, "{name}, {seconds:.0} s\n{}", summary(&played.frames)).unwrap();
+
+        let faults = check_spec(lesson, run, &played);
+        self.faults.extend(faults.iter().chain(&played.faults).map(|it| format!("{name}: {it}")));
+        self.bands.extend(charts::bands(lesson, run).into_iter().map(|band| (name.clone(), band)));
+    }
+}
+
+#[test]
+fn every_frame_of_every_step_is_true() {
+    let Course { listing, faults, .. } = &*COURSE;
     if chosen_names().is_some() {
         println!("{listing}");
         return assert!(faults.is_empty(), "{}", faults.join("\n"));
@@ -294,7 +316,7 @@ fn every_frame_of_every_step_is_true() {
 
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lessons/frames/flights.txt");
     if std::env::var_os("REWRITE").is_some() {
-        std::fs::write(path, &listing).unwrap();
+        std::fs::write(path, listing).unwrap();
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
     let is_unchanged = std::fs::read_to_string(path).unwrap().lines().eq(listing.lines());
