@@ -17,8 +17,8 @@ use toml::{Table, Value};
 fn main() {
     let root = PathBuf::from(env::var("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     // The compiler tracks the source code and the files that it includes.
-    for input in ["asked.md", "course", "course.toml", "designs", "errors", "handbook", "merged.toml", "worked-designs"]
-    {
+    let files_read = ["asked.md", "course.toml", "glossary.md", "merged.toml", "messages.md"];
+    for input in files_read.into_iter().chain(["course", "designs", "errors", "handbook", "worked-designs"]) {
         println!("cargo:rerun-if-changed={}", root.join(input).display());
     }
 

@@ -23,6 +23,10 @@ pub struct Catalog {
     pub interview_questions: Vec<InterviewQuestion>,
     /// In the order of their numbers.
     pub designs: Vec<Design>,
+    /// The text of `glossary.md`.
+    pub glossary: String,
+    /// The text of `messages.md`.
+    pub messages: String,
     /// Set only in a page of `lesson serve` or `lesson export`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub own_course: Option<OwnCourse>,
@@ -96,7 +100,10 @@ impl Catalog {
         let mut designs = Vec::from_iter(designs.iter().filter_map(|path| Design::read(path)));
         designs.sort_by_key(|design| design.number);
 
-        Self { lessons, interview_questions, designs, own_course: None }
+        let [glossary, messages] =
+            ["glossary.md", "messages.md"].map(|file| read_text(&root.join(file)).unwrap_or_default());
+
+        Self { lessons, interview_questions, designs, glossary, messages, own_course: None }
     }
 }
 

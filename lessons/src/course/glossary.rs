@@ -5,6 +5,8 @@
 
 use std::sync::LazyLock;
 
+use crate::course::catalog;
+
 /// A term and its definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Word {
@@ -30,8 +32,7 @@ const FURTHER_TERMS: &str = "\n---\n";
 /// is the icon that marks a leader. These aliases are omitted when a term's synonyms are displayed.
 const STAGE_SYMBOLS: [&str; 1] = ["crown"];
 
-static WORDS: LazyLock<Vec<Word>> =
-    LazyLock::new(|| parse(include_str!("../../glossary.md"), include_str!("../../messages.md")));
+static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| parse(&catalog::get().glossary, &catalog::get().messages));
 
 /// Each spelling that is marked in lesson text, with its term, by its first byte in lower case.
 static FORMS: LazyLock<Vec<Vec<(&str, &Word)>>> = LazyLock::new(|| {
@@ -62,10 +63,8 @@ impl Word {
     /// Whether this glossary term may be used in the lesson with the number `lesson`. Returns true if the term needs no
     /// introduction, or if that lesson or an earlier one introduces it.
     pub fn is_known_in(&self, lesson: u32) -> bool {
-        let mut explained = crate::course::catalog::course_entries()
-            .iter()
-            .filter(|entry| entry.number <= lesson)
-            .flat_map(|entry| entry.introduces);
+        let mut explained =
+            catalog::course_entries().iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
         !self.needs_introduction || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
     }
 
@@ -90,17 +89,11 @@ impl Word {
 
 /// Returns the terms in the texts of `glossary.md` and `messages.md`.
 fn parse(glossary: &'static str, messages: &'static str) -> Vec<Word> {
-    let glossary = without_crlf(glossary);
     let (basic, further) = glossary.split_once(FURTHER_TERMS).unwrap_or((glossary, ""));
 
     let basic = read(basic).map(|word| Word { needs_introduction: true, ..word });
-    let messages = read(without_crlf(messages)).map(|word| Word { is_message: true, ..word });
+    let messages = read(messages).map(|word| Word { is_message: true, ..word });
     basic.chain(read(further)).chain(messages).collect()
-}
-
-/// Returns `text` with LF in place of each CRLF. A converted text is leaked.
-fn without_crlf(text: &'static str) -> &'static str {
-    if text.contains('\r') { text.replace("\r\n", "\n").leak() } else { text }
 }
 
 fn read(text: &'static str) -> impl Iterator<Item = Word> {
@@ -166,15 +159,6 @@ mod tests {
     use lab_common::sorted::SortedSet;
 
     use super::*;
-
-    #[test]
-    fn crlf_changes_no_term() {
-        let text = "# Terms\n\n## broker\nalso: brokers\nStores\nrecords.\n\n---\n\n## lag\nA distance.\n";
-        let converted: &str = text.replace('\n', "\r\n").leak();
-
-        assert_eq!(parse(text, "").len(), 2);
-        assert_eq!(parse(converted, converted), parse(text, text));
-    }
 
     #[test]
     fn every_word_has_its_own_forms_and_a_short_meaning() {

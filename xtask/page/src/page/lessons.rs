@@ -98,6 +98,16 @@ mod tests {
     }
 
     #[test]
+    fn the_catalog_has_the_glossary_with_unix_line_ends() {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join("glossary.md"), "## lag\r\nA distance.\r\n").unwrap();
+        std::fs::write(root.path().join("messages.md"), "## Fetch\r\n").unwrap();
+
+        let catalog = Catalog::read(root.path());
+        assert_eq!([catalog.glossary, catalog.messages], ["## lag\nA distance.\n", "## Fetch\n"]);
+    }
+
+    #[test]
     fn a_lesson_needs_its_text_but_no_quiz() {
         let lesson = tempfile::tempdir().unwrap();
         std::fs::write(lesson.path().join("lesson.toml"), "steps").unwrap();
