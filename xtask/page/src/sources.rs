@@ -1,43 +1,38 @@
 //! The files from which the page is made, and their hashes. A hash is the same in every checkout of a commit, whatever
 //! its location, its line ends, and the files that editors and file managers have left in it.
 
-use std::{fs, path::Path};
+mod packages;
+mod test_code;
+
+use std::{collections::BTreeMap, fs, path::Path};
 
 use anyhow::{Context, Result};
 use sha2::{Digest, Sha256};
 
-/// The sources of the WASM module. Of a directory, only the files for which [`is_code`] holds count.
-const CODE: [&str; 16] = [
-    ".cargo/config.toml",
-    "Cargo.lock",
-    "Cargo.toml",
-    "core",
-    "lessons/Cargo.toml",
-    "lessons/build.rs",
-    "lessons/catalog",
-    "lessons/course.toml",
-    "lessons/glossary.md",
-    "lessons/merged.toml",
-    "lessons/messages.md",
-    "lessons/src",
-    "web/Cargo.toml",
-    "web/src",
-    "xtask/bindings",
-    "xtask/page/src/module/compile.rs",
-];
+use self::packages::Packages;
+
+/// The sources of the WASM module, besides the code and the settings of its [`Packages`].
+const OTHER_CODE: [&str; 4] =
+    [".cargo/config.toml", "lessons/course.toml", "lessons/merged.toml", "xtask/page/src/module/compile.rs"];
 
 /// The page's other sources, which need no compiler.
 const CONTENT: [&str; 3] = ["lessons", "static", "web"];
 
 /// The content that `lessons/build.rs` reads for native programs. The page downloads it instead.
-const DOWNLOADED: [&str; 6] = ["asked.md", "course", "designs", "errors", "handbook", "worked-designs"];
+const DOWNLOADED: [&str; 8] =
+    ["asked.md", "course", "designs", "errors", "glossary.md", "handbook", "messages.md", "worked-designs"];
 
 /// The names of the directories that have no source of the page, unless they are inside a `src`.
 const UNRELATED: [&str; 5] = ["examples", "node_modules", "target", "testdata", "tests"];
 
 /// Returns the hash of the module's sources in the checkout `root`.
 pub(crate) fn code_hash(root: &Path) -> Result<String> {
-    hash(root, &code(root)?)
+    let packages = Packages::read(root)?;
+    let mut hash = Sha256::new_with_prefix(&packages.settings);
+    for (name, text) in code(root, &packages)? {
+        add_file(&mut hash, &name, test_code::without_last_module(&text).as_bytes());
+    }
+    Ok(hex(&hash.finalize()))
 }
 
 /// Returns the hash of the page's other sources.
@@ -53,7 +48,7 @@ pub(crate) fn launcher_hash(root: &Path) -> Result<String> {
 /// Returns the files that the compiler read from the checkout, but that [`code_hash`] leaves out. An edit to one of
 /// them would go unnoticed. `dependencies` is the Makefile rule that Cargo writes beside the module in `target`.
 pub(crate) fn unhashed(root: &Path, target: &Path, dependencies: &str) -> Result<Vec<String>> {
-    let code = Vec::from_iter(code(root)?.iter().map(|name| root.join(name)));
+    let code = Vec::from_iter(code(root, &Packages::read(root)?)?.keys().map(|name| root.join(name)));
     let is_accounted_for = |path: &Path| {
         let is_downloaded = DOWNLOADED.iter().any(|name| path.starts_with(root.join("lessons").join(name)));
         let is_lesson = path.parent() == Some(root.join("lessons").as_path()) && path.join("lesson.toml").is_file();
@@ -70,16 +65,34 @@ pub(crate) fn unhashed(root: &Path, target: &Path, dependencies: &str) -> Result
     Ok(paths.filter(|path| !is_accounted_for(path.as_ref())).collect())
 }
 
-fn code(root: &Path) -> Result<Vec<String>> {
-    let mut names = list(root, &CODE)?;
-    names.retain(|name| CODE.contains(&name.as_str()) || is_code(name));
-    Ok(names)
+/// Returns the text of each file that the module is compiled from, by its name.
+fn code(root: &Path, packages: &Packages) -> Result<BTreeMap<String, String>> {
+    let mut names = Vec::from(OTHER_CODE.map(String::from));
+    for directory in &packages.directories {
+        names.extend(list(root, &[&format!("{directory}/src")])?.into_iter().filter(|name| is_code(name)));
+        names.extend(Some(format!("{directory}/build.rs")).filter(|script| root.join(script).is_file()));
+    }
+
+    let mut files = BTreeMap::new();
+    let mut test_modules = Vec::new();
+    for name in names {
+        let text = String::from_utf8(read(root, &name)?).with_context(|| format!("{name} is not UTF-8"))?;
+        test_modules.extend(test_code::modules(&name, &text));
+        files.insert(name, text);
+    }
+
+    for module in test_modules {
+        files.remove(&format!("{module}.rs"));
+        // The module's directory may also have data that other code includes.
+        let directory = format!("{module}/");
+        files.retain(|name, _| !(name.starts_with(&directory) && name.ends_with(".rs")));
+    }
+    Ok(files)
 }
 
 /// Whether the compiler may read the file `name`. A name with a space is a file manager's copy, such as `main copy.rs`.
 fn is_code(name: &str) -> bool {
-    let is_included_text = name.ends_with(".txt") && name.contains("/src/");
-    (name.ends_with(".rs") || name.ends_with(".toml") || is_included_text) && !name.contains(' ')
+    [".rs", ".toml", ".txt"].iter().any(|ending| name.ends_with(ending)) && !name.contains(' ')
 }
 
 /// Returns the files at or below `paths` in order, relative to `root` and with `/` as the separator.
@@ -111,76 +124,28 @@ fn list(root: &Path, paths: &[&str]) -> Result<Vec<String>> {
 pub(crate) fn hash(directory: &Path, names: &[impl AsRef<str>]) -> Result<String> {
     let mut hash = Sha256::new();
     for name in names.iter().map(AsRef::as_ref) {
-        let content = fs::read(directory.join(name)).with_context(|| format!("cannot read {name}"))?;
-        let content = match std::str::from_utf8(&content) {
-            Ok(text) if text.contains('\r') => text.replace("\r\n", "\n").into_bytes(),
-            _ => content,
-        };
-        hash.update(format!("{name} {}\n", content.len()));
-        hash.update(content);
+        add_file(&mut hash, name, &read(directory, name)?);
     }
-    Ok(hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(hex(&hash.finalize()))
+}
+
+pub(crate) fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn add_file(hash: &mut Sha256, name: &str, content: &[u8]) {
+    hash.update(format!("{name} {}\n", content.len()));
+    hash.update(content);
+}
+
+/// Returns the content of the file `name` in `directory`, with Unix line ends if it is text.
+fn read(directory: &Path, name: &str) -> Result<Vec<u8>> {
+    let content = fs::read(directory.join(name)).with_context(|| format!("cannot read {name}"))?;
+    Ok(match std::str::from_utf8(&content) {
+        Ok(text) if text.contains('\r') => text.replace("\r\n", "\n").into_bytes(),
+        _ => content,
+    })
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn write(root: &Path, name: &str, content: impl AsRef<[u8]>) {
-        fs::create_dir_all(root.join(name).parent().unwrap()).unwrap();
-        fs::write(root.join(name), content).unwrap();
-    }
-
-    fn checkout(text: &str) -> tempfile::TempDir {
-        let root = tempfile::Builder::new().prefix("a checkout").tempdir().unwrap();
-        for name in CODE.iter().chain(&CONTENT) {
-            let file = if name.contains('.') { name.to_string() } else { format!("{name}/lib.rs") };
-            write(root.path(), &file, text);
-        }
-        root
-    }
-
-    #[test]
-    fn every_checkout_of_a_commit_has_the_same_hash() {
-        let other = checkout("one\r\ntwo\r\n");
-        for litter in ["core/.DS_Store", "web/src/._lib.rs", "web/src/lib.rs~", "core/Thumbs.db"] {
-            write(other.path(), litter, [0xff, 0]);
-        }
-        for stray in ["core/notes.txt", "web/src/lib copy.rs"] {
-            write(other.path(), stray, "");
-        }
-        #[cfg(unix)]
-        std::os::unix::fs::symlink("gone", other.path().join("core/link.rs")).unwrap();
-
-        assert_eq!(code_hash(other.path()).unwrap(), code_hash(checkout("one\ntwo\n").path()).unwrap());
-    }
-
-    #[test]
-    fn only_an_edit_to_the_code_needs_the_compiler() {
-        let root = checkout("");
-        let changes = |name: &str| {
-            let before = [code_hash, content_hash].map(|hash| hash(root.path()).unwrap());
-            write(root.path(), name, "edited");
-            [code_hash(root.path()).unwrap() != before[0], content_hash(root.path()).unwrap() != before[1]]
-        };
-
-        for name in ["Cargo.lock", "core/lib.rs", "core/sim/src/examples/new.txt", "lessons/glossary.md"] {
-            assert!(changes(name)[0], "{name}");
-        }
-        for name in ["lessons/course/acks/lesson.toml", "lessons/asked.md", "static/css/base.css", "web/index.html"] {
-            assert_eq!(changes(name), [false, true], "{name}");
-        }
-        for name in ["core/README.md", "core/tests/a.rs", "core/testdata/a.txt", "docs/a.md", "native/src/lib.rs"] {
-            assert_eq!(changes(name), [false, false], "{name}");
-        }
-    }
-
-    #[test]
-    fn a_compiled_file_outside_the_hash_is_reported() {
-        let root = checkout("");
-        let path = |name: &str| root.path().join(name).display().to_string();
-        let rule = ["target/a.wasm:", "core/lib.rs", "target/out.rs", "lessons/errors/a.md", "core/table.json"];
-        let rule = rule.map(|name| path(name).replace(' ', "\\ ")).join(" ");
-        assert_eq!(unhashed(root.path(), path("target").as_ref(), &rule).unwrap(), [path("core/table.json")]);
-    }
-}
+mod tests;
