@@ -77,7 +77,7 @@ impl Build {
 /// Runs `cargo xtask lab --check`.
 pub(crate) fn check(args: &[String]) -> Result<()> {
     let compiles = args.iter().any(|arg| arg == "--build");
-    check_server(&tools::shell()?, if compiles { Profile::Quick } else { Profile::Soonest })
+    check_server(&tools::shell()?, if compiles { Profile::DevCompiled } else { Profile::Dev })
 }
 
 /// Checks that the server of `cargo xtask lab` serves the page.
@@ -86,7 +86,10 @@ pub(crate) fn check_server(sh: &Shell, profile: Profile) -> Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let address = listener.local_addr()?.to_string();
     std::thread::spawn(move || page::server::serve(&listener, profile));
-    check_assets(&address)
+
+    let module = check_assets(&address)?;
+    // The development module is not compressed.
+    if profile == Profile::Soonest { check_compression(&address, &module) } else { Ok(()) }
 }
 
 pub fn up(args: &[String]) -> Result<()> {
@@ -133,11 +136,11 @@ pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
 /// scripts and its WASM files.
 pub fn check_page(binary: &Path) -> Result<()> {
     let (_server, address) = serve(binary)?;
-    check_assets(&address)
+    check_compression(&address, &check_assets(&address)?)
 }
 
-/// Fetches the page at `address` and its program, which must be sent compressed also to a browser without Brotli.
-fn check_assets(address: &str) -> Result<()> {
+/// Fetches the page at `address` and its program. Returns the path of its module.
+fn check_assets(address: &str) -> Result<String> {
     let page = get(address, "/")?;
     let assets: Vec<&str> = page
         .split(['"', '\'', ' '])
@@ -151,14 +154,18 @@ fn check_assets(address: &str) -> Result<()> {
         ensure!(!body.is_empty(), "{asset} is empty");
     }
 
+    ensure!(get(address, "/healthz").is_ok(), "/healthz does not respond");
+    println!("lab --check: page served at {address}, {} assets fetched", assets.len());
+    Ok(module.to_string())
+}
+
+/// Checks that `module` is sent compressed, also to a browser without Brotli.
+fn check_compression(address: &str, module: &str) -> Result<()> {
     let plain = get_with(address, module, "")?.len();
     for accepted in ["gzip, br", "gzip, deflate"] {
         let sent = get_with(address, module, &format!("Accept-Encoding: {accepted}\r\n"))?.len();
         ensure!(sent < plain / 2, "{module} is not sent compressed for `Accept-Encoding: {accepted}`");
     }
-
-    ensure!(get(address, "/healthz").is_ok(), "/healthz does not respond");
-    println!("lab --check: page served at {address}, {} assets fetched", assets.len());
     Ok(())
 }
 

@@ -8,11 +8,11 @@ use crate::{
 };
 
 const HELP: &str = "\
-cargo xtask lab [--build] [--check] [--http HOST:PORT]   serve the page; a reload shows your edits (--build: compile even if the committed module matches)
+cargo xtask lab [--build] [--check] [--http HOST:PORT]   serve the page; a reload shows your edits (--build: compile even if a module matches the sources)
 cargo xtask module [--verify]                  write a release's module to web/module, or check that it matches the sources
 cargo xtask notices                            write the licences of the shipped crates to web/module/LICENSES.txt, after a change to Cargo.lock
 cargo xtask up [ARGS]                          build, then start a real cluster with `kafka-lab up ARGS`
-cargo xtask page                               build only the page, into target/page, and check its size
+cargo xtask page                               build only the page, with the development module, into target/page
 cargo xtask dist [--site] [--archive] [--wheel] [--image] [--url URL]   write these to target/dist, or else all four (--url: the site's address)
 cargo xtask dist ... --binary PATH             package this binary instead of a new build; the site then needs --site
 cargo xtask dist ... --check [--base-image NAME]   also crawl the site, install each package and run a cluster from it (without uv or buildah, only --wheel and --image fail; NAME: a Debian image in buildah's vfs storage)

@@ -22,7 +22,7 @@ const LAB_HELP: &str = "\
 cargo xtask lab serves the page. A reload shows your edits.
 
   --http HOST:PORT   listen on this address (default: 127.0.0.1:8080, or the next free port)
-  --build            compile the page even if the committed module matches the sources
+  --build            compile the development module even if another one matches the sources
   --check            check that the page is served, and exit";
 
 fn main() -> ExitCode {
@@ -45,11 +45,11 @@ fn main() -> ExitCode {
 /// Builds the page, and serves it until the process ends.
 fn lab(args: &[String]) -> Result<()> {
     let mut http = None;
-    let mut profile = Profile::Soonest;
+    let mut profile = Profile::Dev;
     let mut args = args.iter();
     while let Some(arg) = args.next() {
         match arg.as_str() {
-            "--build" => profile = Profile::Quick,
+            "--build" => profile = Profile::DevCompiled,
             "--http" => http = Some(args.next().context("--http needs HOST:PORT")?.as_str()),
             joined if joined.starts_with("--http=") => http = joined.strip_prefix("--http="),
             "--help" | "-h" => {

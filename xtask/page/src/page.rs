@@ -10,13 +10,13 @@ mod trunk;
 
 use std::{
     fs,
-    hash::{DefaultHasher, Hash, Hasher},
     path::{Path, PathBuf},
     time::Instant,
 };
 
 use anyhow::{Context, Result, bail, ensure};
 use flate2::Compression;
+use sha2::{Digest, Sha256};
 use xshell::{Shell, cmd};
 
 use crate::{
@@ -29,17 +29,19 @@ use crate::{
 /// The purpose of a page, which decides where its WASM module comes from.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Profile {
-    /// For use and for tests: the committed module if it matches the sources, or else as `Quick`.
+    /// For use and for tests: the committed module if it matches the sources, or else an optimized one.
     Soonest,
-    /// Always compiled, in the shortest time.
-    Quick,
+    /// For development: the module of `Soonest` if that needs no compiler, or else as `DevCompiled`.
+    Dev,
+    /// Always the development module, which is quick to compile again after an edit.
+    DevCompiled,
     /// For distribution: the committed module if it matches the sources, or else one that is compiled like it.
     Dist,
 }
 
 /// The size limit of a distributed module with Brotli. `module::committed` has the limit with gzip.
 const MAX_DIST_BYTES: u64 = 4_400_000;
-/// The corresponding limit for the uncompressed module of other builds, which the tests check.
+/// The corresponding limit for the uncompressed module of `Soonest`, which the tests check.
 const MAX_QUICK_BYTES: u64 = 25_300_000;
 
 /// The name of [`compressed_directory`], which `native/build.rs` also has.
@@ -65,7 +67,7 @@ pub fn build(sh: &Shell, profile: Profile) -> Result<()> {
 pub fn page(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     match Vec::from_iter(args.iter().map(String::as_str))[..] {
-        [] => build(&sh, Profile::Quick).and_then(|()| check_size(Profile::Quick)),
+        [] => build(&sh, Profile::DevCompiled),
         ["--trunk"] => trunk::stage(&sh),
         ["--target-dir", _, "--if-committed"] if !is_committed()? => Ok(()),
         ["--target-dir", target] | ["--target-dir", target, "--if-committed"] => {
@@ -92,14 +94,14 @@ fn lock(target: &Path) -> Result<fs::File> {
 fn build_locked(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     let begun = Instant::now();
     let code = sources::code_hash(&crate::root())?;
-    let kind = choose_module(profile, &code);
-    let stamp = format!("{} {profile:?} {}", stamp::hashes(&code)?, kind.name());
+    let kind = choose_module(profile, &code, target);
+    let stamp = format!("{} {} brotli={}", stamp::hashes(&code)?, kind.name(), profile == Profile::Dist);
     if stamp::read(target) == stamp && target.join(COMPRESSED).is_dir() {
         print_status("the page is up to date");
         return Ok(());
     }
 
-    let module = Module::read(&module::provide(sh, kind, target, &code)?)?;
+    let module = Module::read(&module::provide(sh, kind, target, &code)?, kind)?;
     if kind != Kind::Committed && sources::code_hash(&crate::root())? != code {
         print_status("the sources were edited during the build");
         return build_locked(sh, profile, target);
@@ -128,9 +130,9 @@ fn build_locked(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
 }
 
 /// Returns the kind of module for a page whose code has the hash `code`, and tells the user why.
-fn choose_module(profile: Profile, code: &str) -> Kind {
-    if profile == Profile::Quick {
-        return Kind::Quick;
+fn choose_module(profile: Profile, code: &str, target: &Path) -> Kind {
+    if profile == Profile::DevCompiled {
+        return Kind::Dev;
     }
 
     match committed::verify(&committed::directory(), code) {
@@ -141,7 +143,12 @@ fn choose_module(profile: Profile, code: &str) -> Kind {
         }
         Err(reason) => {
             print_status(&format!("the page is built from source: {reason:#}"));
-            if profile == Profile::Dist { Kind::Small } else { Kind::Quick }
+            match profile {
+                Profile::Dist => Kind::Small,
+                Profile::Soonest => Kind::Quick,
+                Profile::Dev if module::is_compiled(Kind::Quick, target, code) => Kind::Quick,
+                Profile::Dev | Profile::DevCompiled => Kind::Dev,
+            }
         }
     }
 }
@@ -247,18 +254,18 @@ fn attribute<'a>(tag: &'a str, name: &str) -> Result<&'a str> {
 fn hashed_name(path: &Path, content: &[u8]) -> Result<String> {
     let name = path.file_name().and_then(|name| name.to_str()).context("a file without a name")?;
     let (stem, ending) = name.rsplit_once('.').with_context(|| format!("{name} has no extension"))?;
-    let mut hash = DefaultHasher::new();
-    content.hash(&mut hash);
-    Ok(format!("{stem}-{:016x}.{ending}", hash.finish()))
+    Ok(format!("{stem}-{}.{ending}", sources::hex(&Sha256::digest(content)[..8])))
 }
 
 /// Writes a gzip copy of each WASM, JS, CSS, JSON and text file, for a server to send, and for `Dist` also a Brotli copy.
+/// A page whose module is not compressed gets none.
 fn compress(sh: &Shell, directory: &Path, module: &Module, profile: Profile) -> Result<()> {
+    let Some(compressed_module) = &module.compressed else { return Ok(()) };
     let mut files = Vec::new();
     for path in sh.read_dir(directory)? {
         let extension = path.extension().and_then(|it| it.to_str()).unwrap_or_default();
         let compressed = match extension {
-            "wasm" => &module.compressed,
+            "wasm" => compressed_module,
             "js" | "css" | "json" | "txt" => &gzip::compress(&sh.read_binary_file(&path)?, Compression::default())?,
             _ => continue,
         };
@@ -294,6 +301,22 @@ fn copy_compressed(sh: &Shell, directory: &Path, output: &Path) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_development_gets_the_development_module_and_only_without_a_current_optimized_one() {
+        let target = tempfile::tempdir().unwrap();
+        let choices = |code| {
+            let profiles = [Profile::Soonest, Profile::Dev, Profile::DevCompiled, Profile::Dist];
+            profiles.map(|profile| choose_module(profile, code, target.path()).name())
+        };
+        for kind in [Kind::Quick, Kind::Dev] {
+            let stamp = module::directory(kind, target.path()).join(module::STAMP);
+            Shell::new().unwrap().write_file(stamp, "compiled").unwrap();
+        }
+
+        assert_eq!(choices("compiled"), ["wasm-quick", "wasm-quick", "wasm-dev", "wasm-dist"]);
+        assert_eq!(choices("edited"), ["wasm-quick", "wasm-dev", "wasm-dev", "wasm-dist"]);
+    }
 
     #[test]
     fn the_compressed_page_has_each_file_once() {

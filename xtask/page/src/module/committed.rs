@@ -76,8 +76,8 @@ pub fn module(args: &[String]) -> Result<()> {
 
 /// Copies the module in `built` to `directory`, and adds its manifest.
 fn write(built: &Path, directory: &Path, sources: &str, compiler: &str) -> Result<()> {
-    let module = Module::read(built)?;
-    let bytes = module.compressed.len() + module.bindings.len();
+    let module = Module::read(built, Kind::Small)?;
+    let bytes = module.compressed.unwrap_or_default().len() + module.bindings.len();
     ensure!(bytes <= MAX_BYTES, "the module and its bindings have {bytes} bytes, but the limit is {MAX_BYTES}");
 
     fs::create_dir_all(directory)?;
@@ -142,7 +142,7 @@ mod tests {
     fn a_module_is_used_only_with_its_own_sources() {
         let committed = commit(b"\0asm").unwrap();
         assert_eq!(verify(committed.path(), "hash").unwrap().version, env!("CARGO_PKG_VERSION"));
-        assert_eq!(Module::read(committed.path()).unwrap().wasm, b"\0asm");
+        assert_eq!(Module::read(committed.path(), Kind::Committed).unwrap().wasm, b"\0asm");
         assert!(verify(committed.path(), "other").unwrap_err().to_string().contains("sources differ"));
     }
 

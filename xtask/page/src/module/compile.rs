@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use flate2::Compression;
 use xshell::{Shell, cmd};
 
-use super::{COMPRESSED, Kind};
+use super::{COMPRESSED, Kind, UNCOMPRESSED};
 use crate::{
     gzip, sources,
     tools::{self, WASM, print_status},
@@ -15,17 +15,14 @@ use crate::{
 /// Compiles the module in Cargo's directory `target`, and writes it with its bindings to `directory`.
 pub(super) fn compile(sh: &Shell, kind: Kind, target: &Path, directory: &Path) -> Result<()> {
     tools::ensure_target(sh, WASM)?;
-    print_status("compiling the page; a first build takes 10 to 15 minutes on two cores");
-
     let profile = kind.name();
+    print_status(&format!("compiling the page with the profile {profile}; its first build takes several minutes"));
+
     let build = cmd!(sh, "cargo build --package lab-web --bin lab-web --profile {profile} --target {WASM}");
     let mut build = build.arg("--target-dir").arg(target).quiet();
-    let allows_incremental = std::env::var_os("CARGO_INCREMENTAL").is_none_or(|value| value != "0");
     if kind == Kind::Small {
         // Either variable would replace the flags of the configuration.
         build = build.arg(neutral_paths(sh)?).env_remove("RUSTFLAGS").env_remove("CARGO_ENCODED_RUSTFLAGS");
-    } else if directory.exists() && allows_incremental {
-        build = build.args(incremental_settings());
     }
     build.run()?;
 
@@ -35,10 +32,16 @@ pub(super) fn compile(sh: &Shell, kind: Kind, target: &Path, directory: &Path) -
 
     print_status("generating its JavaScript bindings");
     let order = (kind == Kind::Small).then_some("--order");
-    cmd!(sh, "cargo run --package xtask-bindings -- {compiled} {directory} {order...}").quiet().run()?;
+    // Optimizing the generator takes longer than one run of it, so that pays only for a series of edits.
+    let generator = if kind == Kind::Dev { profile } else { "dev" };
+    let generate = cmd!(sh, "cargo run --package xtask-bindings --profile {generator}");
+    generate.arg("--").args([&compiled, directory]).args(order).quiet().run()?;
+    if kind == Kind::Dev {
+        return Ok(());
+    }
 
     let level = if kind == Kind::Small { Compression::best() } else { Compression::default() };
-    let wasm = sh.read_binary_file(directory.join("lab-web_bg.wasm"))?;
+    let wasm = sh.read_binary_file(directory.join(UNCOMPRESSED))?;
     Ok(sh.write_file(directory.join(COMPRESSED), gzip::compress(&wasm, level)?)?)
 }
 
@@ -54,16 +57,4 @@ fn neutral_paths(sh: &Shell) -> Result<String> {
         flags.push(format!("--remap-path-prefix={}=crates", registry.display()));
     }
     Ok(format!("--config=target.{WASM}.rustflags={}", serde_json::to_string(&flags)?))
-}
-
-/// Returns the Cargo arguments that compile the page's own crates incrementally. They make a later edit quick, but
-/// would slow down the first build, which is the only one that most users make.
-fn incremental_settings() -> Vec<String> {
-    let mut arguments = Vec::new();
-    for package in ["lab-web", "lab-lessons", "lab-picture", "lab-diagnosis"] {
-        for setting in ["incremental=true", "codegen-units=32"] {
-            arguments.push(format!("--config=profile.wasm-quick.package.{package}.{setting}"));
-        }
-    }
-    arguments
 }

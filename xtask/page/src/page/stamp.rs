@@ -1,5 +1,5 @@
-//! Tells whether the built page is up to date. Its stamp has the hashes of its sources, and then its profile and the kind
-//! of its module.
+//! Tells whether the built page is up to date. Its stamp has the hashes of its sources, and then the kind of its module
+//! and its compression.
 
 use std::{
     fs::{self, File, TryLockError},

@@ -17,7 +17,7 @@ pub(super) fn stage(sh: &Shell) -> Result<()> {
 
     let target = crate::target();
     let _lock = super::lock(&target)?;
-    super::build_locked(sh, if is_release { Profile::Dist } else { Profile::Soonest }, &target)?;
+    super::build_locked(sh, if is_release { Profile::Dist } else { Profile::Dev }, &target)?;
 
     let index = with_body_of(&sh.read_file(super::directory().join(INDEX))?, &sh.read_file(staging.join(INDEX))?)?;
     for file in sh.read_dir(super::directory())? {
