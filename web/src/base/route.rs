@@ -42,7 +42,8 @@
 //! - `&partition=N&offset=N`: One record, with the list starting at it.
 //! - `&key-format=NAME`, `&value-format=NAME`: A format that needs no file.
 
-use lab_lessons::{course::merged, interview::design::Listing};
+use lab_lessons::{design::Listing, merged};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC};
 
 /// The URL fragment that opens the Sandbox, the page for experimenting with a cluster outside a lesson.
 pub(crate) const SANDBOX: &str = "sandbox";
@@ -240,13 +241,15 @@ pub(crate) fn split_console(address: &str) -> (&str, Option<String>) {
     }
 }
 
-/// Percent-encodes `text` for a part of a URL.
+/// Percent-encodes `text` for a part of a URL, as JavaScript's `encodeURIComponent` does.
 pub(crate) fn encode(text: &str) -> String {
-    js_sys::encode_uri_component(text).into()
+    const RFC_3986: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+    const ESCAPED: &AsciiSet = &RFC_3986.remove(b'!').remove(b'*').remove(b'\'').remove(b'(').remove(b')');
+    percent_encoding::utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// Decodes percent escapes. Text with an invalid one was written by hand, and stays as it is.
-fn decode(text: &str) -> String {
+pub(crate) fn decode(text: &str) -> String {
     let is_escape = |rest: &str| rest.get(..2).is_some_and(|it| it.bytes().all(|digit| digit.is_ascii_hexdigit()));
     if !text.split('%').skip(1).all(is_escape) {
         return text.into();
@@ -320,6 +323,11 @@ mod tests {
         assert_eq!(Browse::of("#group=100%"), Some(Browse::Groups(Some("100%".into()))));
         assert_eq!(Browse::of("#group=100%%20x"), Some(Browse::Groups(Some("100%%20x".into()))));
         assert_eq!(Browse::of("#topical"), None);
+    }
+
+    #[test]
+    fn text_is_encoded_as_in_javascript() {
+        assert_eq!(encode("aZ0-_.!~*'() /&=+,:é"), "aZ0-_.!~*'()%20%2F%26%3D%2B%2C%3A%C3%A9");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use lab_common::id::TopicPartition;
 use lab_lessons::format::scene::Scene;
 
-use crate::base::route::{RELEASE, encode, with_current_names};
+use crate::base::route::{RELEASE, decode, encode, with_current_names};
 
 pub(crate) const MAX_CAPTIONS: usize = 20;
 pub(crate) const MAX_CAPTION_CHARS: usize = 300;
@@ -138,7 +138,7 @@ fn partition(name: &str) -> Result<TopicPartition, String> {
 
 fn caption(value: &str) -> Result<Caption, String> {
     // Some editors encode the colon too.
-    let decoded = js_sys::decode_uri_component(value).map_or_else(|_| value.to_owned(), String::from);
+    let decoded = decode(value);
     let (at, text) = decoded.split_once(':').ok_or("A caption in the address is not of the form SECONDS:TEXT.")?;
     if text.chars().count() > MAX_CAPTION_CHARS {
         return Err(format!("A caption in the address has more than {MAX_CAPTION_CHARS} characters."));

@@ -245,6 +245,10 @@ async fn replacement(name: &str, missing: &str) -> Option<String> {
 
 /// Parses the JSON in the page's element with this `id`.
 pub(crate) fn embedded<T: DeserializeOwned>(id: &str) -> Option<T> {
+    // Unit tests run on the host, where a call of JavaScript panics.
+    if cfg!(test) {
+        return None;
+    }
     serde_json::from_str(&web_sys::window()?.document()?.get_element_by_id(id)?.text_content()?).ok()
 }
 

@@ -58,7 +58,8 @@ mod tests {
 
     #[test]
     fn extreme_numbers_are_formatted() {
-        assert_eq!(clock(true).date_time(i64::MAX), i64::MAX.to_string());
+        let clock = Clock { now_ms: 0, local_offset_ms: |_| 0, is_local: true };
+        assert_eq!(clock.date_time(i64::MAX), i64::MAX.to_string());
         assert_eq!([0, 1024, 65_536, 1 << 30].map(size), ["0 bytes", "1.0 kB", "64 KiB", "1 GiB"]);
     }
 }
