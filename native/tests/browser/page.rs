@@ -5,21 +5,21 @@
 //! page is idle.
 
 use std::{
-    io::{Read, Write},
-    net::TcpStream,
     path::Path,
-    process::{Child, Command, Stdio},
     time::{Duration, Instant},
 };
 
-use fantoccini::{Client, ClientBuilder, wd::WebDriverCompatibleCommand};
+use fantoccini::Client;
 use serde_json::{Value, json};
 
 use super::server::skip;
 
+#[path = "chromium.rs"]
+mod chromium;
 #[path = "../support/ports.rs"]
 mod ports;
 
+use chromium::{Cdp, Chromium, Log};
 pub use ports::free_ports;
 
 /// Script that replaces the page's clock with one that only `clock.step` advances.
@@ -60,24 +60,11 @@ const OPEN_TOOLS: &str =
 /// Keeps the page from installing its service worker, which would download the whole site again in every test.
 const NO_SERVICE_WORKER: &str = "delete Navigator.prototype.serviceWorker";
 
-/// Parts of Chromium's own interface that a headless test never sees, and that take a third of its start-up time.
-const UNUSED_FEATURES: &str = "--disable-features=InitialWebUI,PreloadTopChromeWebUI,SpareRendererForSitePerProcess,\
-    WebUIOmniboxAimPopup,WebUIOmniboxPopup,WebUIReloadButton";
-
-/// Debian's build of Chromium without the browser around the page, which needs half the CPU time for a short test. Its
-/// script in `/usr/bin` would keep chromedriver from ending it.
-const HEADLESS_SHELL: &str = "/usr/lib/chromium/chromium-headless-shell";
-
 pub struct Page {
     client: Client,
-    _driver: Driver,
-    _profile: tempfile::TempDir,
-}
-
-/// A chromedriver process. Dropping it shuts down the driver and its Chromium, even if the test panics.
-struct Driver {
-    process: Child,
-    port: u16,
+    chromium: Chromium,
+    /// The width and height of the viewport in which a new tab opens.
+    size: (u32, u32),
 }
 
 /// A DOM element, identified by its DevTools object id.
@@ -88,74 +75,39 @@ pub struct Element<'a> {
 }
 
 impl Page {
-    /// Opens `url` in a new Chromium, without the page's service worker.
+    /// Opens `url` in a new tab with empty storage, without the page's service worker.
     pub async fn open(url: &str, width: u32, height: u32) -> Self {
-        let page = Self::start(width, height, None).await;
-        page.before_each_load(NO_SERVICE_WORKER).await;
+        let (chromium, client) = Chromium::acquire(url).await;
+        let page = Self { client, chromium, size: (width, height) };
+        page.prepare_tab().await;
+        page.before_each_load(&format!("{OPEN_TOOLS} {NO_SERVICE_WORKER}")).await;
         page.goto(url).await;
         page
     }
 
     /// Opens `url` with the page's service worker, in a new Chromium with the given browser `preferences`.
     pub async fn open_with(url: &str, width: u32, height: u32, preferences: Value) -> Self {
-        let page = Self::start(width, height, Some(preferences)).await;
+        let (chromium, client) = Chromium::start(Some(preferences)).await;
+        let page = Self { client, chromium, size: (width, height) };
+        page.prepare_tab().await;
+        page.before_each_load(OPEN_TOOLS).await;
         page.goto(url).await;
         page
     }
 
-    /// Only the whole browser has `preferences`, and can install an app.
-    async fn start(width: u32, height: u32, preferences: Option<Value>) -> Self {
-        let port = free_ports();
-        let process = Command::new("chromedriver")
-            .arg(format!("--port={port}"))
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("chromedriver starts");
-        let driver = Driver { process, port };
-        let profile = tempfile::tempdir().expect("a folder for the profile");
-        let mut capabilities = json!({
-            "goog:loggingPrefs": { "browser": "ALL" },
-            "goog:chromeOptions": { "args": [
-                // A host name for the test's own server that is not a secure context, like a remote host.
-                "--host-resolver-rules=MAP lab.test 127.0.0.1", "--no-proxy-server",
-                "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
-                "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-lcd-text",
-                UNUSED_FEATURES, "--disable-extensions",
-                // To choose what to inline, V8 counts every call in the module. A short test does not recover that cost.
-                "--js-flags=--no-wasm-inlining",
-                // Too small for the module, which every test would otherwise write to the disk.
-                "--disk-cache-size=8000000",
-                format!("--window-size={width},{height}"),
-                format!("--user-data-dir={}", profile.path().display()),
-            ]}
-        });
-        if let Some(preferences) = preferences {
-            capabilities["goog:chromeOptions"]["prefs"] = preferences;
-        } else if Path::new(HEADLESS_SHELL).exists() {
-            capabilities["browserName"] = "chrome-headless-shell".into();
-            capabilities["goog:chromeOptions"]["binary"] = HEADLESS_SHELL.into();
-        }
-        let Value::Object(capabilities) = capabilities else { unreachable!("an object was written above") };
-        let begun = Instant::now();
-        let client = loop {
-            let connected = ClientBuilder::new(hyper_util::client::legacy::connect::HttpConnector::new())
-                .capabilities(capabilities.clone())
-                .connect(&format!("http://127.0.0.1:{port}"))
-                .await;
-            match connected {
-                Ok(client) => break client,
-                Err(error) if begun.elapsed() > WAIT_TIMEOUT => panic!("no session with Chromium: {error}"),
-                Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
-            }
-        };
-        let page = Self { client, _driver: driver, _profile: profile };
+    /// Gives the current tab its viewport and the harness's scripts.
+    async fn prepare_tab(&self) {
         let seed: u32 = std::env::var("PAGE_SEED").map_or(1, |seed| seed.parse().expect("PAGE_SEED is a number"));
-        page.before_each_load(&format!("({})({seed})", include_str!("steady.js"))).await;
-        page.before_each_load(OPEN_TOOLS).await;
-        let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
-        page.cdp("Emulation.setDeviceMetricsOverride", size).await;
-        page
+        self.before_each_load(&format!("({})({seed})", include_str!("steady.js"))).await;
+        self.resize(self.size.0, self.size.1).await;
+    }
+
+    /// Emulates a viewport. The window stays tiny, because compositing the whole page in software is expensive.
+    async fn resize(&self, width: u32, height: u32) {
+        let metrics = json!({
+            "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600, "dontSetVisibleSize": true,
+        });
+        self.cdp("Emulation.setDeviceMetricsOverride", metrics).await;
     }
 
     pub async fn before_each_load(&self, script: &str) {
@@ -176,7 +128,7 @@ impl Page {
         let first = self.client.window().await.expect("a tab");
         let second = self.client.new_window(true).await.expect("another tab");
         self.client.switch_to_window(second.handle).await.expect("it is open");
-        self.before_each_load(&format!("({})(1)", include_str!("steady.js"))).await;
+        self.prepare_tab().await;
         self.goto(url).await;
         let done = there().await;
         self.client.close_window().await.expect("it closes");
@@ -462,8 +414,7 @@ impl Page {
 
     /// Emulates a viewport size and media features, such as `forced-colors`.
     pub async fn emulate_display(&self, width: u32, height: u32, features: &[(&str, &str)]) {
-        let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
-        self.cdp("Emulation.setDeviceMetricsOverride", size).await;
+        self.resize(width, height).await;
         let features: Vec<Value> =
             features.iter().map(|(name, value)| json!({ "name": name, "value": value })).collect();
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;
@@ -511,8 +462,9 @@ impl Page {
         file
     }
 
+    /// Closes the tab, so that another test can use the browser.
     pub async fn close(self) {
-        let _ = self.client.clone().close().await;
+        self.chromium.release(self.client).await;
     }
 
     /// Returns the ARIA role and accessible name of every named element on the page, one per line. The list is shown
@@ -530,19 +482,6 @@ impl Page {
     }
 }
 
-impl Drop for Driver {
-    fn drop(&mut self) {
-        // Killing the driver would leave its Chromium running. `/shutdown` responds once Chromium has exited.
-        if let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.port)) {
-            let _ = stream.set_read_timeout(Some(WAIT_TIMEOUT));
-            let _ = stream.write_all(b"GET /shutdown HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
-            let _ = stream.read_exact(&mut [0]);
-        }
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
-}
-
 impl Element<'_> {
     pub async fn focus(&self) {
         self.call("function() { this.focus(); }").await;
@@ -554,41 +493,5 @@ impl Element<'_> {
         self.page.wait_for_render().await;
         assert!(response["exceptionDetails"].is_null(), "{function}: {}", response["exceptionDetails"]);
         response["result"]["value"].clone()
-    }
-}
-
-/// A Chrome DevTools Protocol command, sent through chromedriver.
-#[derive(Debug)]
-struct Cdp {
-    body: String,
-}
-
-impl Cdp {
-    fn new(command: &str, params: &Value) -> Self {
-        Self { body: json!({ "cmd": command, "params": params }).to_string() }
-    }
-}
-
-impl WebDriverCompatibleCommand for Cdp {
-    fn endpoint(&self, base: &url::Url, session: Option<&str>) -> Result<url::Url, url::ParseError> {
-        base.join(&format!("session/{}/goog/cdp/execute", session.unwrap_or_default()))
-    }
-
-    fn method_and_body(&self, _: &url::Url) -> (http::Method, Option<String>) {
-        (http::Method::POST, Some(self.body.clone()))
-    }
-}
-
-/// The WebDriver command that reads the browser's console log.
-#[derive(Debug)]
-struct Log;
-
-impl WebDriverCompatibleCommand for Log {
-    fn endpoint(&self, base: &url::Url, session: Option<&str>) -> Result<url::Url, url::ParseError> {
-        base.join(&format!("session/{}/se/log", session.unwrap_or_default()))
-    }
-
-    fn method_and_body(&self, _: &url::Url) -> (http::Method, Option<String>) {
-        (http::Method::POST, Some(json!({ "type": "browser" }).to_string()))
     }
 }
