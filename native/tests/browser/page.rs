@@ -35,6 +35,11 @@ fn wait_timeout() -> Duration {
     seconds.map_or(WAIT_TIMEOUT, |seconds| Duration::from_secs(seconds.parse().expect("PAGE_PATIENCE is a number")))
 }
 
+/// Sleeps between two polls of a wait that has `begun`. Each poll costs CPU time, so a long wait polls less often.
+async fn pause_polling(begun: Instant) {
+    tokio::time::sleep((begun.elapsed() / 20).clamp(Duration::from_millis(50), Duration::from_millis(500))).await;
+}
+
 /// Returns the source of axe-core, whose path is in the environment variable `AXE`. If that is not set, reports that the
 /// current test skips its accessibility checks.
 pub fn axe_script() -> Option<String> {
@@ -98,6 +103,7 @@ impl Page {
     /// Gives the current tab its viewport and the harness's scripts.
     async fn prepare_tab(&self) {
         let seed: u32 = std::env::var("PAGE_SEED").map_or(1, |seed| seed.parse().expect("PAGE_SEED is a number"));
+        self.before_each_load(include_str!("frames.js")).await;
         self.before_each_load(&format!("({})({seed})", include_str!("steady.js"))).await;
         self.resize(self.size.0, self.size.1).await;
     }
@@ -223,7 +229,7 @@ impl Page {
                 let tree = self.names().await;
                 panic!("no {role} named {name:?}. The page holds:\n{tree}");
             }
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            pause_polling(begun).await;
         }
     }
 
@@ -265,7 +271,7 @@ impl Page {
                 return value;
             }
             assert!(begun.elapsed() < wait_timeout(), "waited in vain for {what}; last: {value}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            pause_polling(begun).await;
         }
     }
 
@@ -278,7 +284,7 @@ impl Page {
                 return;
             }
             assert!(begun.elapsed() < wait_timeout(), "the page does not show {text}; last: {shown}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            pause_polling(begun).await;
         }
     }
 
