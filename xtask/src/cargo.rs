@@ -52,7 +52,7 @@ pub(crate) fn test_plain(sh: &Shell) -> Cmd<'_> {
 
 /// Makes the command `cargo` compile test executables without optimization, whatever its profile.
 fn with_unoptimized_tests(cargo: Cmd<'_>) -> Cmd<'_> {
-    cargo.env("RUSTC_WRAPPER", crate::root().join("xtask/unoptimized-tests.sh"))
+    cargo.env("RUSTC_WRAPPER", crate::root().join("xtask/rustc-wrapper.sh"))
 }
 
 /// Removes the variables that `cargo run` set for xtask. The build script of `ring` watches them, so a developer who

@@ -183,7 +183,7 @@ pub fn modules() -> Vec<Module> {
 pub fn open(folder: &Path, read_text: fn(&Path) -> io::Result<String>) -> io::Result<()> {
     let modules = read(&read_text(&folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
-        library::replace(library::LessonFiles::open(&lesson_directory(folder, lesson), read_text)?);
+        library::replace(library::LessonFiles::open(&lab_catalog::files::lesson_directory(folder, lesson), read_text)?);
     }
     *LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modules);
     Ok(())

@@ -7,7 +7,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
+use lab_protocol::wire::{
+    annotate::{FrameKind, annotate},
+    api::ApiKey,
+};
+use lab_runtime::{
     live::ServerMessage,
     trace::EventKind,
     view::{ConnectedClient, GroupState},

@@ -10,9 +10,10 @@ use std::{
     time::Duration,
 };
 
-use kafka_lab::supervisor::layout::{ClusterSpec, Layout};
-use lab_core::{
-    id::EventId,
+use kafka_lab::cluster::supervisor::layout::{ClusterSpec, Layout};
+use lab_common::id::EventId;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{
     live::{ServerMessage, SessionInfo},
     trace::FrameFacts,
 };

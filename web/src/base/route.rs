@@ -42,7 +42,7 @@
 //! - `&partition=N&offset=N`: One record, with the list starting at it.
 //! - `&key-format=NAME`, `&value-format=NAME`: A format that needs no file.
 
-use lab_lessons::{design::Listing, merged};
+use lab_lessons::{course::merged, interview::design::Listing};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC};
 
 /// The URL fragment that opens the Sandbox, the page for experimenting with a cluster outside a lesson.

@@ -41,7 +41,7 @@ struct Partitions<T> {
 impl Document {
     /// Loads the JSON document that a flag's `argument` specifies. If the argument starts with `{`, it is the JSON
     /// itself. Otherwise it is the name of a file, which is read through `host`.
-    pub fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
+    pub(super) fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
         // With `"$(cat FILE)"`, the shell passes on the file's byte order mark.
         let inline = argument.trim_start_matches('\u{feff}');
         if inline.trim_start().starts_with('{') {

@@ -86,7 +86,7 @@ fn bad(key: &str, value: &str, allowed: impl Into<String>) -> BadValue {
 
 /// Parses a Java properties file into key-value pairs, with trimmed values. The last value of a repeated key wins. A
 /// malformed `\u` escape is kept as written.
-pub fn parse(text: &str) -> Vec<(String, String)> {
+pub(crate) fn parse(text: &str) -> Vec<(String, String)> {
     let pairs = java::pairs(java::entries(text));
     pairs.into_iter().map(|(key, text)| (key, value::trim(&text).to_owned())).collect()
 }

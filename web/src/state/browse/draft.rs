@@ -195,7 +195,6 @@ impl Draft {
 
 #[cfg(test)]
 mod tests {
-    use lab_runtime::live::to_hex;
 
     use super::*;
 

@@ -247,7 +247,11 @@ mod tests {
     use std::sync::LazyLock;
 
     use lab_diagnosis::moves::PRESETS;
-    use lab_lessons::{answers, course_entries, error_pages, handbook, worked_designs};
+    use lab_lessons::{
+        course::catalog::course_entries,
+        handbook::{self, error_pages, worked_designs},
+        interview::answers,
+    };
 
     use super::*;
 
