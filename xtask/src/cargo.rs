@@ -25,7 +25,8 @@ pub(crate) const RUSTDOC_LINTS: &str = "-Dwarnings -Arustdoc::private_intra_doc_
 /// Returns the command that builds the workspace with the `checked` profile. It also builds an example, which enables
 /// the same dependency features as tests do, so that `cargo test` need not recompile the core crates.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
-    as_from_a_shell(cmd!(sh, "cargo build --profile checked {HOST...} --example schemas")).envs([page()])
+    let build = as_from_a_shell(cmd!(sh, "cargo build --profile checked {HOST...} --example schemas"));
+    with_wrapper(build.envs([page()]))
 }
 
 /// Returns the `cargo test` command for the workspace's `checked` profile. It passes `--no-fail-fast`, so that one run
@@ -42,7 +43,7 @@ pub(crate) fn test_web(sh: &Shell) -> Cmd<'_> {
 
 fn test_checked_with<'a>(sh: &'a Shell, selection: &[&str]) -> Cmd<'a> {
     let test = as_from_a_shell(cmd!(sh, "cargo test --profile checked --no-fail-fast {selection...}"));
-    with_unoptimized_tests(test.envs([page()]))
+    with_wrapper(test.envs([page()]))
 }
 
 /// Returns plain `cargo test`, which shares its build with that command in a shell.
@@ -50,8 +51,8 @@ pub(crate) fn test_plain(sh: &Shell) -> Cmd<'_> {
     as_from_a_shell(cmd!(sh, "cargo test"))
 }
 
-/// Makes the command `cargo` compile test executables without optimization, whatever its profile.
-fn with_unoptimized_tests(cargo: Cmd<'_>) -> Cmd<'_> {
+/// Makes the command `cargo` compile test executables with Clippy, and without optimization whatever its profile.
+pub(crate) fn with_wrapper(cargo: Cmd<'_>) -> Cmd<'_> {
     cargo.env("RUSTC_WRAPPER", crate::root().join("xtask/rustc-wrapper.sh"))
 }
 

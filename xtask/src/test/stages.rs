@@ -52,12 +52,28 @@ pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
+/// Fails on a warning of the compiler or of Clippy.
+///
+/// Clippy compiles the other stages' test executables (`xtask/rustc-wrapper.sh`), and Cargo repeats the warnings of that
+/// build. Only the tasks are checked separately, because no stage builds all of them. `--full` checks every target that
+/// way.
 pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
+    cmd!(sh, "cargo clippy --version").quiet().ignore_stdout().run()?;
+    let executables = cargo::test_checked(sh).args(["--lib", "--bins", "--examples", "--test=*"]);
+    for build in [executables, cargo::test_web(sh)] {
+        build.args(["--quiet", "--no-run"]).env("CARGO_BUILD_WARNINGS", "deny").run()?;
+    }
+
     let host = cmd!(sh, "rustc --print host-tuple").quiet().read()?;
-    // The page has no code that depends on the target, so it is linted for the host too, and core is checked only once.
-    for targets in ALL_TARGETS {
-        let clippy = cargo::low_priority(sh).args(["clippy", "--quiet", "--workspace"]);
-        clippy.arg(targets).args(without_c(&host)).args(["--", "-D", "warnings"]).envs([cargo::page()]).run()?;
+    let selections = if is_full(sh) {
+        // The page has no code that depends on the target, so it is linted for the host too.
+        ALL_TARGETS.map(|targets| ["--workspace", targets]).to_vec()
+    } else {
+        vec![["--package=xtask*", "--all-targets"]]
+    };
+    for selection in selections {
+        let clippy = cargo::low_priority(sh).args(["clippy", "--quiet"]).args(selection).args(without_c(&host));
+        clippy.args(["--", "-D", "warnings"]).envs([cargo::page()]).run()?;
     }
     Ok(Vec::new())
 }
@@ -313,7 +329,8 @@ pub(super) fn trunk(sh: &Shell) -> Result<Vec<Skip>> {
 pub(super) fn cargo_test(sh: &Shell) -> Result<Vec<Skip>> {
     let args = shlex::split(&sh.var(CARGO_TEST)?).context("cannot read the arguments of cargo test")?;
     println!("cargo test {}", args.join(" "));
-    timed(cargo::test_plain(sh)).args(args).envs([cargo::page()]).run()?;
+    // The stage `clippy` relies on the wrapper for every test executable.
+    timed(cargo::with_wrapper(cargo::test_plain(sh))).args(args).envs([cargo::page()]).run()?;
     Ok(Vec::new())
 }
 
