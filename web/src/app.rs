@@ -41,7 +41,7 @@ use crate::{
 const NOTIFICATION_MS: u32 = 9000;
 
 #[component]
-pub fn App() -> Html {
+pub(crate) fn App() -> Html {
     let address = use_fragment(fragment);
     if let Some(document) = Document::of(&address) {
         return html! { <WithoutCluster address={address.clone()}><DocumentPage {document} /></WithoutCluster> };

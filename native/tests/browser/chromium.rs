@@ -64,7 +64,7 @@ const HOLD_MODULE: &str = r"return fetch('/').then(page => page.text())
 static IDLE: Mutex<Vec<Chromium>> = Mutex::new(Vec::new());
 
 /// A browser with its WebDriver session. Dropping it shuts the browser down, so a test that panics passes nothing on.
-pub struct Chromium {
+pub(crate) struct Chromium {
     driver: Driver,
     session: String,
     /// The tab that holds the module. Only a reusable browser has one.
@@ -76,7 +76,7 @@ pub struct Chromium {
 
 impl Chromium {
     /// Returns a browser that has no stored data for `url`, and a client whose current tab is blank.
-    pub async fn acquire(url: &str) -> (Self, Client) {
+    pub(crate) async fn acquire(url: &str) -> (Self, Client) {
         if !Path::new(HEADLESS_SHELL).exists() {
             return Self::start(None).await;
         }
@@ -107,7 +107,7 @@ impl Chromium {
     }
 
     /// Starts a browser for one test. Only the whole browser has `preferences`, and can install an app.
-    pub async fn start(preferences: Option<Value>) -> (Self, Client) {
+    pub(crate) async fn start(preferences: Option<Value>) -> (Self, Client) {
         let driver = Driver::spawn();
         let profile = tempfile::tempdir().expect("a directory for the profile");
         let profile_flag = format!("--user-data-dir={}", profile.path().display());
@@ -128,7 +128,7 @@ impl Chromium {
     }
 
     /// Closes the current tab of `client` and returns the browser to the pool, or shuts down one that is not reusable.
-    pub async fn release(self, client: Client) {
+    pub(crate) async fn release(self, client: Client) {
         let Some(module_tab) = self.module_tab.clone() else { return };
         client.close_window().await.expect("the test's tab closes");
         client.switch_to_window(module_tab).await.expect("the module's tab is still open");
@@ -213,12 +213,12 @@ impl Drop for Driver {
 
 /// A Chrome DevTools Protocol command, sent through chromedriver.
 #[derive(Debug)]
-pub struct Cdp {
+pub(crate) struct Cdp {
     body: String,
 }
 
 impl Cdp {
-    pub fn new(command: &str, params: &Value) -> Self {
+    pub(crate) fn new(command: &str, params: &Value) -> Self {
         Self { body: json!({ "cmd": command, "params": params }).to_string() }
     }
 }
@@ -235,7 +235,7 @@ impl WebDriverCompatibleCommand for Cdp {
 
 /// The WebDriver command that reads the browser's console log.
 #[derive(Debug)]
-pub struct Log;
+pub(crate) struct Log;
 
 impl WebDriverCompatibleCommand for Log {
     fn endpoint(&self, base: &Url, session: Option<&str>) -> Result<Url, url::ParseError> {

@@ -9,7 +9,7 @@ const FOCUSED: &str = "document.activeElement.hash ?? document.activeElement.ari
 const HIGHLIGHTED: &str = ".hb-entry[aria-current]";
 const PROGRESS: &str = r#"{"lessons":{"incident-order":{"step":0,"passed":true},"keys":{"step":3,"passed":true},"isr":{"step":2,"passed":false}}}"#;
 
-pub async fn type_text(page: &Page, text: &str) {
+pub(crate) async fn type_text(page: &Page, text: &str) {
     for character in text.chars() {
         page.press(&character.to_string()).await;
     }

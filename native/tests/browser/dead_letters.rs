@@ -12,7 +12,7 @@ const NONE: [String; 0] = [];
 const RECORD: &str = "section[aria-label=Record]";
 
 /// Chooses the option with this text in the list `name`.
-pub async fn select(page: &Page, name: &str, text: &str) {
+pub(crate) async fn select(page: &Page, name: &str, text: &str) {
     let choice = format!(
         "function() {{ this.selectedIndex = [...this.options].findIndex(it => it.text == {}); \
          this.dispatchEvent(new Event('change', {{ bubbles: true }})); }}",

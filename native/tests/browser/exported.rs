@@ -28,21 +28,21 @@ use crate::{
     site::until_text,
 };
 
-pub const MANIFEST: &str = "kafka-lab-export.txt";
+pub(crate) const MANIFEST: &str = "kafka-lab-export.txt";
 
 /// Runs `kafka-lab lesson ARGS` in `directory`.
-pub fn lesson_command(directory: &Path, args: &[&str]) {
+pub(crate) fn lesson_command(directory: &Path, args: &[&str]) {
     let output = Command::new(binary()).arg("lesson").args(args).current_dir(directory).output().unwrap();
     assert!(output.status.success(), "{args:?} in {directory:?}: {output:?}");
 }
 
-pub fn read_lesson(directory: &Path) -> Lesson {
+pub(crate) fn read_lesson(directory: &Path) -> Lesson {
     Lesson::read(&LessonFiles::open(directory, lab_catalog::files::read_text).unwrap())
         .unwrap_or_else(|mistakes| panic!("{mistakes:#?}"))
 }
 
 /// Serves the files of `site` below `/kafka/`, as a static web host would. Returns the scheme and host.
-pub fn host(site: &Path) -> String {
+pub(crate) fn host(site: &Path) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let origin = format!("http://{}", listener.local_addr().unwrap());
     let site = site.to_owned();

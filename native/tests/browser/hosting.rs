@@ -84,7 +84,7 @@ async fn until_shown(page: &Page, expression: &str, text: &str) -> String {
 
 /// Returns the learner's saved progress, as the JSON that the settings dialog's "Save as a file" link downloads. Leaves
 /// the dialog open.
-pub async fn saved_file(page: &Page) -> Value {
+pub(crate) async fn saved_file(page: &Page) -> Value {
     if page.try_find("dialog", "Settings").await.is_none() {
         open_settings(page).await;
     }

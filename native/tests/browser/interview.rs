@@ -7,17 +7,17 @@ use lab_lessons::{course::library::lessons, format::model::AnsweredBy, interview
 
 use crate::{page::Page, server::Server};
 
-pub const VERDICT: &str = "document.querySelector('form[aria-label=Question] .qz-verdict')?.innerText ?? ''";
+pub(crate) const VERDICT: &str = "document.querySelector('form[aria-label=Question] .qz-verdict')?.innerText ?? ''";
 /// Skips the outcome if it is still playing. A short one may end before a key could be pressed.
-pub const SKIP: &str =
+pub(crate) const SKIP: &str =
     "[...document.querySelectorAll('button')].find(it => it.innerText == 'Skip to the result')?.click()";
 const PLACE: &str = "document.querySelector('.iv-place')?.innerText ?? ''";
 
-pub fn is_verdict(text: &str) -> bool {
+pub(crate) fn is_verdict(text: &str) -> bool {
     ["Correct", "Not quite."].iter().any(|word| text.starts_with(word))
 }
 
-pub struct Candidate {
+pub(crate) struct Candidate {
     pub page: Page,
 }
 
@@ -47,12 +47,12 @@ impl Candidate {
         self.page.press("Enter").await;
     }
 
-    pub async fn wait_for_place(&self, place: &str) {
+    pub(crate) async fn wait_for_place(&self, place: &str) {
         self.page.until(place, PLACE, |shown| shown == place).await;
     }
 
     /// Enters an arbitrary answer to the displayed quiz question, without submitting it.
-    pub async fn answer(&self) {
+    pub(crate) async fn answer(&self) {
         let page = &self.page;
         page.find("form", "Question").await;
         if page.try_find("list", "Your order").await.is_some() {
@@ -69,7 +69,7 @@ impl Candidate {
         page.press(if is_number { "7" } else { " " }).await;
     }
 
-    pub async fn lock_in(&self) {
+    pub(crate) async fn lock_in(&self) {
         self.page.press_button("Lock in").await;
         self.page.eval(SKIP).await;
         self.page.until("a verdict", VERDICT, |verdict| verdict.as_str().is_some_and(is_verdict)).await;

@@ -34,7 +34,7 @@ use crate::{
 const NONE: [&str; 0] = [];
 
 /// Returns the files of `web/testdata` whose names have this `ending`, of which each release has one.
-pub fn fixtures(ending: &str) -> BTreeSet<PathBuf> {
+pub(crate) fn fixtures(ending: &str) -> BTreeSet<PathBuf> {
     // Chromium does not read a file whose path contains `..`.
     let directory = fs::canonicalize(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).unwrap();
     let paths = crate::checkout::entries(directory).into_iter();
@@ -44,7 +44,7 @@ pub fn fixtures(ending: &str) -> BTreeSet<PathBuf> {
 }
 
 /// Waits until the page shows the lesson and step that a release called `lesson` and `step`.
-pub async fn until_step(page: &Page, lesson: &str, step: &str) {
+pub(crate) async fn until_step(page: &Page, lesson: &str, step: &str) {
     let (lesson, index) = current_step(lesson, step);
     until_text(page, ".ls-place h1", &lesson.words.title).await;
 
@@ -80,7 +80,7 @@ fn value(address: &str, name: &str) -> String {
 }
 
 /// Opens `url` in a new document, even if only its fragment differs, and does not wait for `window.lab`.
-pub async fn load(page: &Page, url: &str) {
+pub(crate) async fn load(page: &Page, url: &str) {
     page.eval(&format!("history.replaceState(null, '', {})", json!(url))).await;
     page.reload_document().await;
 }
@@ -168,7 +168,7 @@ async fn seek_to_end(page: &Page, address: &str) {
 }
 
 /// Opens the list of the plain pages, and returns their paths.
-pub async fn plain_pages(page: &Page, server: &Server) -> BTreeSet<String> {
+pub(crate) async fn plain_pages(page: &Page, server: &Server) -> BTreeSet<String> {
     load(page, &server.url("/embed.html#plain=")).await;
     page.press_button("Start").await;
     let list = page.until("the list", "document.querySelector('[data-plain]')?.textContent", Value::is_string).await;
@@ -199,7 +199,7 @@ async fn plain_pages_of_releases_keep_their_paths() {
 }
 
 /// Starts a cluster with the records that the searches of releases look for.
-pub fn cluster_with_counts() -> Option<Server> {
+pub(crate) fn cluster_with_counts() -> Option<Server> {
     let server = Server::dev(&["--topic", "counts:2"])?;
     let produce = "produce counts --key-separator = --key-format long --value-format double --partition 1";
     run(&server, &Vec::from_iter(produce.split(' ')), "42=0.5\n7=1\n42=2.5\n");

@@ -18,9 +18,10 @@ use serde_json::{Value, json};
 
 use crate::page::Page;
 
-pub const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
-pub const PLACE: &str = "document.querySelector('[aria-label=Lesson] [aria-label=Lessons] span')?.textContent";
-pub const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
+pub(crate) const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
+pub(crate) const PLACE: &str = "document.querySelector('[aria-label=Lesson] [aria-label=Lessons] span')?.textContent";
+pub(crate) const GOALS: &str =
+    "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
 /// JavaScript that returns the cell texts of each row in a lesson's what-if table, which compares the metrics of two
 /// runs.
 const WHAT_IF_METRICS: &str = "[...document.querySelectorAll('.ls-what-if tbody tr')]\
@@ -28,7 +29,7 @@ const WHAT_IF_METRICS: &str = "[...document.querySelectorAll('.ls-what-if tbody 
     .map(row => [...row.querySelectorAll('td')].map(cell => cell.innerText.trim()))";
 
 /// A scripted user who works through one lesson in the browser by keyboard.
-pub struct Learner<'a> {
+pub(crate) struct Learner<'a> {
     page: &'a Page,
     lesson: Lesson,
     width: u32,
@@ -40,11 +41,11 @@ pub struct Learner<'a> {
 }
 
 impl<'a> Learner<'a> {
-    pub async fn begin(page: &'a Page, name: &str, width: u32) -> Self {
+    pub(crate) async fn begin(page: &'a Page, name: &str, width: u32) -> Self {
         Self::of(page, lesson(name).expect("a lesson"), width).await
     }
 
-    pub async fn of(page: &'a Page, lesson: Lesson, width: u32) -> Self {
+    pub(crate) async fn of(page: &'a Page, lesson: Lesson, width: u32) -> Self {
         page.until("the title", "document.querySelector('.ls-place h1')?.textContent", |it| it == &*lesson.words.title)
             .await;
         let mut learner = Self { page, lesson, width, start: view(page).await, primary_box: Value::Null };
@@ -54,14 +55,14 @@ impl<'a> Learner<'a> {
         learner
     }
 
-    pub async fn wait_for_step(&self, index: usize) {
+    pub(crate) async fn wait_for_step(&self, index: usize) {
         let steps = self.lesson.steps.len();
         let place = if self.lesson.boss { "Incident".to_owned() } else { format!("Step {} of {steps}", index + 1) };
         self.page.until(&format!("{}: {place}", self.lesson.name), PLACE, |text| text == &*place).await;
     }
 
     /// Performs the lesson step at `index` as a learner would, and waits until the page's primary button reads "Next".
-    pub async fn complete(&self, index: usize) {
+    pub(crate) async fn complete(&self, index: usize) {
         let (page, step) = (self.page, &self.lesson.steps[index]);
         let spec = step::of(step);
         match step.kind {
@@ -129,7 +130,7 @@ impl<'a> Learner<'a> {
     }
 
     /// Returns the lesson's current progress, computed from the page's view and events.
-    pub async fn progress(&self) -> Progress {
+    pub(crate) async fn progress(&self) -> Progress {
         let mut progress = Progress::begin(&self.lesson, &self.start);
         let both = format!("JSON.stringify([lab.view(), lab.events({})])", progress.evidence.seen());
         let both = self.page.eval(&both).await;
@@ -157,7 +158,7 @@ impl<'a> Learner<'a> {
     }
 
     /// Enters an alert rule, written `CONDITION for 30s`, in the step's form, and tests it.
-    pub async fn test_alert(&self, rule: &str) {
+    pub(crate) async fn test_alert(&self, rule: &str) {
         let (condition, duration) = rule.rsplit_once(" for ").expect("a duration");
         let fields =
             [("textbox", "Condition", condition), ("spinbutton", "For (seconds)", duration.trim_end_matches('s'))];
@@ -201,13 +202,13 @@ impl<'a> Learner<'a> {
         format!("{verb} {}", node_name(&view, node))
     }
 
-    pub async fn next(&self, index: usize) {
+    pub(crate) async fn next(&self, index: usize) {
         self.page.press_button("Next").await;
         self.wait_for_step(index + 1).await;
     }
 
     /// Completes the lesson's steps with an index below `end`, so that the page then shows the step at index `end`.
-    pub async fn go_to(&self, end: usize) {
+    pub(crate) async fn go_to(&self, end: usize) {
         for index in 0..end {
             self.complete(index).await;
             self.next(index).await;
@@ -249,7 +250,7 @@ impl<'a> Learner<'a> {
     }
 
     /// Completes every step of the lesson, and returns a message for each display problem found on any of its screens.
-    pub async fn walk(&self) -> Vec<String> {
+    pub(crate) async fn walk(&self) -> Vec<String> {
         let (page, name, last) = (self.page, &self.lesson.name, self.lesson.steps.len() - 1);
         let mut problems = Vec::new();
         for index in 0..last {
@@ -270,13 +271,13 @@ impl<'a> Learner<'a> {
     }
 }
 
-pub async fn bounds(page: &Page, element: &str) -> Value {
+pub(crate) async fn bounds(page: &Page, element: &str) -> Value {
     page.eval(&format!("(r => [r.x, r.y, r.width, r.height].map(Math.round))({element}.getBoundingClientRect())")).await
 }
 
 /// Sets the simulation's playback speed by script, because the speed control is hidden on a phone. Does nothing on a
 /// real cluster, which has no such control.
-pub async fn set_speed(page: &Page, speed: f64) {
+pub(crate) async fn set_speed(page: &Page, speed: f64) {
     let change = format!("select.value = '{speed}', select.dispatchEvent(new Event('change', {{ bubbles: true }}))");
     page.eval(&format!("document.querySelectorAll('select[aria-label=Speed]').forEach(select => ({change}))")).await;
 }

@@ -20,7 +20,7 @@ const COVERED: &str = "[...document.querySelectorAll('.cl-stage button')]\
         return !it.contains(top); }).map(it => it.ariaLabel ?? it.textContent)";
 
 /// Opens `address` on a stepped clock, with the drawer closed.
-pub async fn open(server: &Server, address: &str) -> Page {
+pub(crate) async fn open(server: &Server, address: &str) -> Page {
     let page = Page::open(&server.url("/#course"), 1366, 650).await;
     page.before_each_load(&format!("{CLOCK} sessionStorage.removeItem('kafka-lab.tools');")).await;
     page.goto(&server.url(&format!("/?stepped#{address}"))).await;

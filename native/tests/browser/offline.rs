@@ -62,7 +62,7 @@ async fn a_reload_without_a_network_works() {
 }
 
 /// JavaScript that delays the download of the program until the test calls `release()`.
-pub const HOLD_BACK: &str = "{ const get = fetch, held = new Promise(go => (window.release = go)); \
+pub(crate) const HOLD_BACK: &str = "{ const get = fetch, held = new Promise(go => (window.release = go)); \
     window.fetch = (url, ...rest) => (/wasm$/.test(url) ? held : Promise.resolve()).then(() => get(url, ...rest)); }";
 
 #[tokio::test]

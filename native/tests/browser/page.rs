@@ -20,13 +20,13 @@ mod chromium;
 mod ports;
 
 use chromium::{Cdp, Chromium, Log};
-pub use ports::free_ports;
+pub(crate) use ports::free_ports;
 
 /// Script that replaces the page's clock with one that only `clock.step` advances.
-pub const CLOCK: &str = include_str!("clock.js");
+pub(crate) const CLOCK: &str = include_str!("clock.js");
 
 /// Timeout for an element or a state to appear. Only a failing test waits this long.
-pub const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns the time limit for waiting for an element or a state. It is `WAIT_TIMEOUT`, unless the environment variable
 /// `PAGE_PATIENCE` gives another number of seconds to make failing tests end sooner.
@@ -42,7 +42,7 @@ async fn pause_polling(begun: Instant) {
 
 /// Returns the source of axe-core, whose path is in the environment variable `AXE`. If that is not set, reports that the
 /// current test skips its accessibility checks.
-pub fn axe_script() -> Option<String> {
+pub(crate) fn axe_script() -> Option<String> {
     let Some(path) = std::env::var_os("AXE") else {
         skip::missing_tool("axe-core");
         return None;
@@ -65,7 +65,7 @@ const OPEN_TOOLS: &str =
 /// Keeps the page from installing its service worker, which would download the whole site again in every test.
 const NO_SERVICE_WORKER: &str = "delete Navigator.prototype.serviceWorker";
 
-pub struct Page {
+pub(crate) struct Page {
     client: Client,
     chromium: Chromium,
     /// The width and height of the viewport in which a new tab opens.
@@ -73,7 +73,7 @@ pub struct Page {
 }
 
 /// A DOM element, identified by its DevTools object id.
-pub struct Element<'a> {
+pub(crate) struct Element<'a> {
     page: &'a Page,
     object: String,
     pub description: String,
@@ -81,7 +81,7 @@ pub struct Element<'a> {
 
 impl Page {
     /// Opens `url` in a new tab with empty storage, without the page's service worker.
-    pub async fn open(url: &str, width: u32, height: u32) -> Self {
+    pub(crate) async fn open(url: &str, width: u32, height: u32) -> Self {
         let (chromium, client) = Chromium::acquire(url).await;
         let page = Self { client, chromium, size: (width, height) };
         page.prepare_tab().await;
@@ -91,7 +91,7 @@ impl Page {
     }
 
     /// Opens `url` with the page's service worker, in a new Chromium with the given browser `preferences`.
-    pub async fn open_with(url: &str, width: u32, height: u32, preferences: Value) -> Self {
+    pub(crate) async fn open_with(url: &str, width: u32, height: u32, preferences: Value) -> Self {
         let (chromium, client) = Chromium::start(Some(preferences)).await;
         let page = Self { client, chromium, size: (width, height) };
         page.prepare_tab().await;
@@ -116,12 +116,12 @@ impl Page {
         self.cdp("Emulation.setDeviceMetricsOverride", metrics).await;
     }
 
-    pub async fn before_each_load(&self, script: &str) {
+    pub(crate) async fn before_each_load(&self, script: &str) {
         self.cdp("Page.addScriptToEvaluateOnNewDocument", json!({ "source": script })).await;
     }
 
     /// Navigates to `url`. As with a link, a URL that differs only in its fragment does not reload the page.
-    pub async fn goto(&self, url: &str) {
+    pub(crate) async fn goto(&self, url: &str) {
         // Remove the old cluster's handle so that it is not mistaken for the new one.
         self.eval(&format!("if (new URL({}).hash !== location.hash) delete window.lab", json!(url))).await;
         self.client.goto(url).await.expect("the page loads");
@@ -130,7 +130,7 @@ impl Page {
 
     /// Opens `url` in a new tab and runs the closure `there`. Then closes that tab, switches back to the original one,
     /// and returns the closure's result.
-    pub async fn in_another_tab<T>(&self, url: &str, there: impl AsyncFnOnce() -> T) -> T {
+    pub(crate) async fn in_another_tab<T>(&self, url: &str, there: impl AsyncFnOnce() -> T) -> T {
         let first = self.client.window().await.expect("a tab");
         let second = self.client.new_window(true).await.expect("another tab");
         self.client.switch_to_window(second.handle).await.expect("it is open");
@@ -142,13 +142,13 @@ impl Page {
         done
     }
 
-    pub async fn reload(&self) {
+    pub(crate) async fn reload(&self) {
         self.reload_document().await;
         self.ready().await;
     }
 
     /// Reloads the document without waiting for the application to start.
-    pub async fn reload_document(&self) {
+    pub(crate) async fn reload_document(&self) {
         self.client.refresh().await.expect("the page loads again");
     }
 
@@ -165,7 +165,7 @@ impl Page {
     }
 
     /// Selects the Sandbox's `scene`, and waits until it is drawn.
-    pub async fn choose_scene(&self, scene: &str) {
+    pub(crate) async fn choose_scene(&self, scene: &str) {
         let choose = format!(
             "function() {{ this.value = '{scene}'; this.dispatchEvent(new Event('change', {{ bubbles: true }})); }}"
         );
@@ -175,13 +175,13 @@ impl Page {
     }
 
     /// Waits until the simulation is paused and all animations have finished.
-    pub async fn wait_until_idle(&self) {
+    pub(crate) async fn wait_until_idle(&self) {
         self.until("the page to rest", "steady.rests()", |rests| rests == true).await;
     }
 
     /// Runs the commands in `lines` in the page's console, waiting for each to finish. Commands are separated by a
     /// semicolon and a space, as in `kill 1; wait 5s`.
-    pub async fn act(&self, lines: &str) {
+    pub(crate) async fn act(&self, lines: &str) {
         for line in lines.split("; ") {
             assert_eq!(self.eval(&format!("lab.act({})", json!(line))).await, Value::Null, "{line}");
             self.until(line, "steady.stands()", |stands| stands == true).await;
@@ -190,7 +190,7 @@ impl Page {
 
     /// Advances simulated time until the JavaScript `expression` has a value for which `ready` is true, and returns
     /// that value. Panics after one simulated minute. `what` describes the awaited condition in the panic message.
-    pub async fn run_until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
+    pub(crate) async fn run_until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
         for _ in 0..120 {
             let value = self.eval(expression).await;
             if ready(&value) {
@@ -202,7 +202,7 @@ impl Page {
     }
 
     /// Whether the first element that matches `selector` is fully visible without scrolling.
-    pub async fn is_fully_visible(&self, selector: &str) -> bool {
+    pub(crate) async fn is_fully_visible(&self, selector: &str) -> bool {
         self.wait_until_idle().await;
         let observer =
             "new IntersectionObserver(([seen], it) => (it.disconnect(), tell(seen.intersectionRatio > 0.99)))";
@@ -212,14 +212,14 @@ impl Page {
     }
 
     /// Returns the text of the elements that match `selector`, one per line.
-    pub async fn text(&self, selector: &str) -> String {
+    pub(crate) async fn text(&self, selector: &str) -> String {
         let all = format!("[...document.querySelectorAll({})]", json!(selector));
         let text = self.eval(&format!("{all}.map(e => e.innerText ?? e.textContent).join('\\n')")).await;
         text.as_str().unwrap_or_default().to_owned()
     }
 
     /// Waits for the unique element with this role whose accessible name is exactly `name`.
-    pub async fn find(&self, role: &str, name: &str) -> Element<'_> {
+    pub(crate) async fn find(&self, role: &str, name: &str) -> Element<'_> {
         let begun = Instant::now();
         loop {
             if let Some(element) = self.try_find(role, name).await {
@@ -233,7 +233,7 @@ impl Page {
         }
     }
 
-    pub async fn try_find(&self, role: &str, name: &str) -> Option<Element<'_>> {
+    pub(crate) async fn try_find(&self, role: &str, name: &str) -> Option<Element<'_>> {
         let document = self.cdp("DOM.getDocument", json!({ "depth": 0 })).await;
         let root = document["root"]["nodeId"].clone();
         let query = json!({ "nodeId": root, "role": role, "accessibleName": name });
@@ -245,7 +245,7 @@ impl Page {
 
     /// Returns the first element with this ARIA `role` whose accessible name starts with the prefix `begin`, or `None`.
     /// Use it where the rest of the name varies, such as the state that follows a broker's name.
-    pub async fn try_find_by_prefix(&self, role: &str, begin: &str) -> Option<Element<'_>> {
+    pub(crate) async fn try_find_by_prefix(&self, role: &str, begin: &str) -> Option<Element<'_>> {
         let tree = self.cdp("Accessibility.getFullAXTree", json!({})).await;
         let nodes = tree["nodes"].as_array()?;
         let matches = |n: &&Value| {
@@ -263,7 +263,7 @@ impl Page {
 
     /// Evaluates the JavaScript `expression` repeatedly until `ready` is true for its value, and returns that value.
     /// Panics on a timeout. `what` describes the awaited condition in the panic message.
-    pub async fn until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
+    pub(crate) async fn until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
         let begun = Instant::now();
         loop {
             let value = self.eval(expression).await;
@@ -276,7 +276,7 @@ impl Page {
     }
 
     /// Waits until the page shows `text`. A query that fails because the page is reloading itself is retried.
-    pub async fn wait_across_reloads(&self, text: &str) {
+    pub(crate) async fn wait_across_reloads(&self, text: &str) {
         let begun = Instant::now();
         loop {
             let shown = self.client.execute("return document.body.innerText", Vec::new()).await.unwrap_or_default();
@@ -289,7 +289,7 @@ impl Page {
     }
 
     /// Emulates the system's `prefers-color-scheme` setting and reloads the page.
-    pub async fn prefer(&self, scheme: &str) {
+    pub(crate) async fn prefer(&self, scheme: &str) {
         let features = json!([{ "name": "prefers-color-scheme", "value": scheme }]);
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;
         self.reload().await;
@@ -297,7 +297,7 @@ impl Page {
 
     /// Evaluates a JavaScript expression in the page and returns its value, awaiting it if it is a promise. Panics if
     /// the expression throws.
-    pub async fn eval(&self, expression: &str) -> Value {
+    pub(crate) async fn eval(&self, expression: &str) -> Value {
         let response = self
             .cdp("Runtime.evaluate", json!({ "expression": expression, "returnByValue": true, "awaitPromise": true }))
             .await;
@@ -306,7 +306,7 @@ impl Page {
     }
 
     /// Presses and releases a key, such as "Enter", " ", "k", "ArrowRight" or "Tab".
-    pub async fn press(&self, key: &str) {
+    pub(crate) async fn press(&self, key: &str) {
         let text = match key {
             "Enter" => "\r",
             key if key.chars().count() == 1 => key,
@@ -341,25 +341,25 @@ impl Page {
     }
 
     /// Inserts `text` in the focused field at once. A key press waits for a frame, so typing a long text takes seconds.
-    pub async fn paste(&self, text: &str) {
+    pub(crate) async fn paste(&self, text: &str) {
         self.cdp("Input.insertText", json!({ "text": text })).await;
         self.wait_for_render().await;
     }
 
     /// Presses the button of that name by keyboard.
-    pub async fn press_button(&self, name: &str) {
+    pub(crate) async fn press_button(&self, name: &str) {
         self.find("button", name).await.focus().await;
         self.press("Enter").await;
     }
 
     /// Opens the menu of that name, and presses its `item`, by keyboard.
-    pub async fn press_in_menu(&self, menu: &str, item: &str) {
+    pub(crate) async fn press_in_menu(&self, menu: &str, item: &str) {
         self.press_button(menu).await;
         self.press_button(item).await;
     }
 
     /// Clicks the middle of the button of that name with the mouse, so that anything that covers it gets the click.
-    pub async fn click_button(&self, name: &str) {
+    pub(crate) async fn click_button(&self, name: &str) {
         let middle = "function() { this.scrollIntoView({ block: 'nearest' }); const box = this.getBoundingClientRect(); \
             return [box.x + box.width / 2, box.y + box.height / 2]; }";
         let at = self.find("button", name).await.call(middle).await;
@@ -372,14 +372,14 @@ impl Page {
     }
 
     /// Chooses a radio button or ticks a box by keyboard.
-    pub async fn choose(&self, role: &str, name: &str) {
+    pub(crate) async fn choose(&self, role: &str, name: &str) {
         self.find(role, name).await.focus().await;
         self.press(" ").await;
     }
 
     /// Runs the axe-core accessibility checker on the current page, and returns its serious and critical findings.
     /// Without axe-core, reports a skip and returns nothing.
-    pub async fn axe_violations(&self) -> Vec<String> {
+    pub(crate) async fn axe_violations(&self) -> Vec<String> {
         let Some(axe) = axe_script() else { return Vec::new() };
         self.wait_until_idle().await;
         if self.eval("typeof axe").await == "undefined" {
@@ -395,7 +395,7 @@ impl Page {
 
     /// Runs the axe-core accessibility checker in the dark and then the light theme, without reloading, and returns its
     /// serious and critical findings. Leaves the light theme on.
-    pub async fn axe_violations_in_both_themes(&self) -> Vec<String> {
+    pub(crate) async fn axe_violations_in_both_themes(&self) -> Vec<String> {
         let mut found = Vec::new();
         for theme in ["dark", "light"] {
             self.eval(&format!("document.documentElement.dataset.theme = '{theme}'")).await;
@@ -405,7 +405,7 @@ impl Page {
     }
 
     /// Runs the layout checks in the script `fit.js` on the current page, and returns a message for each problem found.
-    pub async fn layout_problems(&self) -> Vec<String> {
+    pub(crate) async fn layout_problems(&self) -> Vec<String> {
         self.wait_until_idle().await;
         let found = self.eval(include_str!("fit.js")).await;
         found.as_array().into_iter().flatten().filter_map(|text| text.as_str().map(String::from)).collect()
@@ -413,13 +413,13 @@ impl Page {
 
     /// Watches the page for thirty frames, and returns a JSON list of the animation frame requests, timers and DOM
     /// changes that occurred. The list is empty if the page is idle.
-    pub async fn activity(&self) -> Value {
+    pub(crate) async fn activity(&self) -> Value {
         self.wait_until_idle().await;
         self.eval(ACTIVITY).await
     }
 
     /// Emulates a viewport size and media features, such as `forced-colors`.
-    pub async fn emulate_display(&self, width: u32, height: u32, features: &[(&str, &str)]) {
+    pub(crate) async fn emulate_display(&self, width: u32, height: u32, features: &[(&str, &str)]) {
         self.resize(width, height).await;
         let features: Vec<Value> =
             features.iter().map(|(name, value)| json!({ "name": name, "value": value })).collect();
@@ -427,20 +427,20 @@ impl Page {
     }
 
     /// Returns the reasons why the browser would not install the page as an app.
-    pub async fn install_errors(&self) -> Vec<String> {
+    pub(crate) async fn install_errors(&self) -> Vec<String> {
         let response = self.cdp("Page.getInstallabilityErrors", json!({})).await;
         response["installabilityErrors"].as_array().into_iter().flatten().map(ToString::to_string).collect()
     }
 
     /// Selects a file in a file input, as the browser's file dialog would.
-    pub async fn choose_file(&self, selector: &str, file: &Path) {
+    pub(crate) async fn choose_file(&self, selector: &str, file: &Path) {
         let input = json!({ "expression": format!("document.querySelector({})", json!(selector)) });
         let object = self.cdp("Runtime.evaluate", input).await["result"]["objectId"].clone();
         self.cdp("DOM.setFileInputFiles", json!({ "objectId": object, "files": [file] })).await;
     }
 
     /// Returns the error messages in the browser's console log.
-    pub async fn console_errors(&self) -> Vec<String> {
+    pub(crate) async fn console_errors(&self) -> Vec<String> {
         let log = self.client.issue_cmd(Log).await.expect("the console log");
         let entries = log.as_array().cloned().unwrap_or_default();
         entries.iter().filter(|e| e["level"] == "SEVERE").map(|e| e["message"].to_string()).collect()
@@ -448,18 +448,18 @@ impl Page {
 
     /// Saves a screenshot under this `name` for a person to review, if the environment variable `SCREENSHOTS` is set.
     /// No test reads the file.
-    pub async fn screenshot(&self, name: &str) {
+    pub(crate) async fn screenshot(&self, name: &str) {
         if std::env::var_os("SCREENSHOTS").is_some() {
             self.save_screenshot(name).await;
         }
     }
 
     /// Captures the window as a PNG.
-    pub async fn png(&self) -> Vec<u8> {
+    pub(crate) async fn png(&self) -> Vec<u8> {
         self.client.screenshot().await.expect("a screenshot")
     }
 
-    pub async fn save_screenshot(&self, name: &str) -> std::path::PathBuf {
+    pub(crate) async fn save_screenshot(&self, name: &str) -> std::path::PathBuf {
         let picture = self.png().await;
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("screenshots");
         std::fs::create_dir_all(&folder).expect("a folder for screenshots");
@@ -469,7 +469,7 @@ impl Page {
     }
 
     /// Closes the tab, so that another test can use the browser.
-    pub async fn close(self) {
+    pub(crate) async fn close(self) {
         self.chromium.release(self.client).await;
     }
 
@@ -489,11 +489,11 @@ impl Page {
 }
 
 impl Element<'_> {
-    pub async fn focus(&self) {
+    pub(crate) async fn focus(&self) {
         self.call("function() { this.focus(); }").await;
     }
 
-    pub async fn call(&self, function: &str) -> Value {
+    pub(crate) async fn call(&self, function: &str) -> Value {
         let params = json!({ "objectId": self.object, "functionDeclaration": function, "returnByValue": true });
         let response = self.page.cdp("Runtime.callFunctionOn", params).await;
         self.page.wait_for_render().await;

@@ -5,17 +5,17 @@ use serde_json::{Value, json};
 use crate::{page::Page, server::Server, topics::run};
 
 /// The names of the user's topics.
-pub const TOPICS: &str =
+pub(crate) const TOPICS: &str =
     "[...new Set(JSON.stringify(lab.view()).match(/(?<=\"topic\":\")[a-z][^\"]*/g))].sort().join()";
 /// The answers from which reviews are scheduled, each as its question, its scoring and whether it was right.
-pub const ANSWERS: &str =
+pub(crate) const ANSWERS: &str =
     "JSON.parse(localStorage['kafka-lab.learner']).answers.map(it => [it.quiz, it.scoring, it.right])";
 const DOWN: &str = "lab.view().nodes.filter(node => node.process == 'down').map(node => node.id)";
 const KIND: &str = "document.querySelector('.qz-panel form')?.dataset.kind ?? null";
 const PANEL: &str = "document.querySelector('.qz-panel')?.innerText ?? ''";
 
 /// Requests questions, which come in a random order, until one is of this `kind`.
-pub async fn pose(page: &Page, kind: &str) {
+pub(crate) async fn pose(page: &Page, kind: &str) {
     for _ in 0..100 {
         page.press_button("Quiz me").await;
         page.until("a question", "!document.querySelector('.qz-panel progress')", |it| it == true).await;

@@ -20,13 +20,13 @@ fn all() -> [LessonFiles; 4] {
     [files!("acls"), files!("how-many-partitions"), files!("kill-the-leader"), files!("unclean-election")]
 }
 
-pub fn lesson(name: &str) -> Lesson {
+pub(crate) fn lesson(name: &str) -> Lesson {
     let files = all().into_iter().find(|files| files.name == name).expect("a released lesson");
     Lesson::read(&files).expect("it still loads")
 }
 
 /// Opens `address` in a page that gets these lessons in place of today's.
-pub async fn open(server: &Server, address: &str, width: u32, height: u32) -> Page {
+pub(crate) async fn open(server: &Server, address: &str, width: u32, height: u32) -> Page {
     let page = Page::open(&server.url("/#course"), width, height).await;
     let files = all().map(|it| json!([it.name, { "lesson": it.lesson, "words": it.words, "quiz": it.quiz }]));
     let script = format!(

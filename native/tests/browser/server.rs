@@ -13,10 +13,10 @@ use serde_json::Value;
 use super::page::{WAIT_TIMEOUT, free_ports};
 
 #[path = "../support/skip.rs"]
-pub mod skip;
+pub(crate) mod skip;
 
 /// A `kafka-lab` process owned by one test, terminated by pid when the test ends.
-pub struct Server {
+pub(crate) struct Server {
     child: Child,
     http: String,
     pub dir: Option<tempfile::TempDir>,
@@ -25,22 +25,22 @@ pub struct Server {
 }
 
 impl Server {
-    pub fn serve() -> Option<Self> {
+    pub(crate) fn serve() -> Option<Self> {
         Self::without_cluster(&["serve"])
     }
 
     /// Runs the command `args`, which serves only a page.
-    pub fn without_cluster(args: &[&str]) -> Option<Self> {
+    pub(crate) fn without_cluster(args: &[&str]) -> Option<Self> {
         let http = format!("127.0.0.1:{}", free_ports());
         let child = Self::spawn(&[args, &["--http", &http]].concat())?;
         Some(Self { child, http, dir: None, bootstrap: None }.listening())
     }
 
-    pub fn up() -> Option<Self> {
+    pub(crate) fn up() -> Option<Self> {
         Self::up_with(&[])
     }
 
-    pub fn up_with(args: &[&str]) -> Option<Self> {
+    pub(crate) fn up_with(args: &[&str]) -> Option<Self> {
         let http = format!("127.0.0.1:{}", free_ports());
         let dir = tempfile::tempdir().expect("a folder for the cluster");
         let path = dir.path().display().to_string();
@@ -50,7 +50,7 @@ impl Server {
     }
 
     /// Starts `dev --http` with further arguments, and waits until it is ready.
-    pub fn dev(args: &[&str]) -> Option<Self> {
+    pub(crate) fn dev(args: &[&str]) -> Option<Self> {
         let (http, port) = (format!("127.0.0.1:{}", free_ports()), free_ports().to_string());
         let child = Self::spawn(&[&["dev", "--http", &http, "--port", &port], args].concat())?;
         let server = Self { child, http, dir: None, bootstrap: Some(format!("127.0.0.1:{port}")) }.listening();
@@ -65,14 +65,14 @@ impl Server {
     }
 
     /// Starts `attach` to the cluster at `bootstrap`, with further arguments.
-    pub fn attach(bootstrap: &str, args: &[&str]) -> Option<Self> {
+    pub(crate) fn attach(bootstrap: &str, args: &[&str]) -> Option<Self> {
         let http = format!("127.0.0.1:{}", free_ports());
         let child = Self::spawn(&[&["attach", "--http", &http, "--bootstrap", bootstrap], args].concat())?;
         Some(Self { child, http, dir: None, bootstrap: Some(bootstrap.into()) }.listening())
     }
 
     /// Stops this server, and runs the command `args` at the same address.
-    pub fn replace(self, args: &[&str]) -> Self {
+    pub(crate) fn replace(self, args: &[&str]) -> Self {
         let http = self.http.clone();
         drop(self);
         let child = Self::spawn(&[args, &["--http", &http]].concat()).expect("the browser is installed");
@@ -98,11 +98,11 @@ impl Server {
         Some(child.expect("kafka-lab starts"))
     }
 
-    pub fn url(&self, path: &str) -> String {
+    pub(crate) fn url(&self, path: &str) -> String {
         format!("http://{}{path}", self.http)
     }
 
-    pub fn status(&self) -> Value {
+    pub(crate) fn status(&self) -> Value {
         let dir = self.dir.as_ref().expect("a cluster has a folder").path();
         let out = Command::new(binary()).args(["status", "--json", "--dir"]).arg(dir).output().expect("status runs");
         serde_json::from_slice(&out.stdout).expect("status --json prints JSON")
@@ -118,7 +118,7 @@ impl Drop for Server {
 }
 
 /// Whether Chromium is installed and the page is built. If not, reports the test as skipped.
-pub fn has_browser_and_page() -> bool {
+pub(crate) fn has_browser_and_page() -> bool {
     for tool in ["chromium", "chromedriver"] {
         let found = std::env::var_os("PATH")
             .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join(tool).is_file()));
@@ -137,6 +137,6 @@ pub fn has_browser_and_page() -> bool {
 
 /// Returns the path of the `kafka-lab` binary under test. That is the release binary if `cargo xtask test` has built
 /// it, and Cargo's own build otherwise.
-pub fn binary() -> PathBuf {
+pub(crate) fn binary() -> PathBuf {
     std::env::var_os("KAFKA_LAB").map_or_else(|| PathBuf::from(env!("CARGO_BIN_EXE_kafka-lab")), PathBuf::from)
 }

@@ -17,7 +17,7 @@ const COUNT_MODULES: &str = "{ const real = fetch; window.modules = 0; \
 const STORED: &str = "JSON.stringify([{ ...localStorage }, { ...sessionStorage }])";
 const CAPTION: &str = "document.querySelector('.em-caption')?.textContent";
 
-pub async fn until_text(page: &Page, selector: &str, text: &str) {
+pub(crate) async fn until_text(page: &Page, selector: &str, text: &str) {
     let shown = format!("document.querySelector({})?.textContent ?? ''", json!(selector));
     page.until(text, &shown, |shown| shown.as_str().is_some_and(|shown| shown.contains(text))).await;
 }
@@ -28,7 +28,7 @@ async fn open_view(page: &Page, url: &str) {
     page.find("button", "Start").await;
 }
 
-pub async fn seek(page: &Page, key: &str) {
+pub(crate) async fn seek(page: &Page, key: &str) {
     page.find("slider", "Time").await.focus().await;
     page.press(key).await;
 }

@@ -17,7 +17,7 @@ const TABLE: &str = "table[aria-label=Records]";
 const RECORD: &str = "section[aria-label=Record]";
 
 /// Runs `kafka-lab` against the cluster of `server`, and returns its output.
-pub fn run(server: &Server, args: &[&str], input: &str) -> String {
+pub(crate) fn run(server: &Server, args: &[&str], input: &str) -> String {
     let mut command = Command::new(binary());
     command.args(args).args(["--bootstrap", server.bootstrap.as_ref().expect("a cluster")]);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("kafka-lab starts");
@@ -27,18 +27,18 @@ pub fn run(server: &Server, args: &[&str], input: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into()
 }
 
-pub async fn until_shown(page: &Page, selector: &str, text: &str) {
+pub(crate) async fn until_shown(page: &Page, selector: &str, text: &str) {
     let shown = format!("document.querySelector({})?.innerText ?? ''", json!(selector));
     page.until(text, &shown, |shown| shown.as_str().is_some_and(|shown| shown.contains(text))).await;
 }
 
-pub async fn until_offsets(page: &Page, offsets: impl IntoIterator<Item = i64>) {
+pub(crate) async fn until_offsets(page: &Page, offsets: impl IntoIterator<Item = i64>) {
     let expected = json!(Vec::from_iter(offsets));
     let shown = "[...document.querySelectorAll('tr[data-offset]')].map(row => Number(row.dataset.offset))";
     page.until(&format!("the offsets {expected}"), shown, |shown| *shown == expected).await;
 }
 
-pub async fn fill(page: &Page, name: &str, text: &str) {
+pub(crate) async fn fill(page: &Page, name: &str, text: &str) {
     let typing = format!(
         "function() {{ this.focus(); this.select(); document.execCommand('insertText', false, {}); }}",
         json!(text)

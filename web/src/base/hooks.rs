@@ -19,7 +19,7 @@ type FrameClosure = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
 /// A hook that calls `on_frame` once per browser animation frame while `running` is true. The callback receives the
 /// milliseconds since the previous frame, capped at `LONGEST_FRAME_MS`.
 #[hook]
-pub fn use_animation_frame(running: bool, on_frame: Callback<f64>) {
+pub(crate) fn use_animation_frame(running: bool, on_frame: Callback<f64>) {
     use_effect_with((running, on_frame), |(running, on_frame)| {
         let handle = Rc::new(RefCell::new(None::<i32>));
         let closure: FrameClosure = Rc::default();
@@ -76,7 +76,7 @@ pub(crate) fn use_title(subject: &str) {
 
 /// Width of the window in CSS pixels.
 #[hook]
-pub fn use_window_width() -> f64 {
+pub(crate) fn use_window_width() -> f64 {
     let width = use_state(window_width);
     {
         let width = width.clone();
@@ -91,7 +91,7 @@ pub fn use_window_width() -> f64 {
 
 /// A hook that returns whether the browser window is narrow enough for the top bar's narrow form.
 #[hook]
-pub fn use_is_phone() -> bool {
+pub(crate) fn use_is_phone() -> bool {
     use_window_width() < PHONE_PX
 }
 
@@ -102,7 +102,7 @@ fn window_width() -> f64 {
 
 /// Returns the width and height of an element in CSS pixels, and re-renders when they change.
 #[hook]
-pub fn use_size(node: &NodeRef) -> (f64, f64) {
+pub(crate) fn use_size(node: &NodeRef) -> (f64, f64) {
     // An estimate for a large window, used until the element is measured.
     let size = use_state(|| (window_width(), 600.0));
     {
@@ -134,7 +134,7 @@ pub fn use_size(node: &NodeRef) -> (f64, f64) {
 
 /// Calls `on_key` for every key pressed anywhere in the page.
 #[hook]
-pub fn use_keys(on_key: Callback<KeyboardEvent>) {
+pub(crate) fn use_keys(on_key: Callback<KeyboardEvent>) {
     use_effect_with(on_key, |on_key| {
         let on_key = on_key.clone();
         let window = web_sys::window().expect("a page has a window");

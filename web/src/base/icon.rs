@@ -4,14 +4,14 @@
 use yew::prelude::*;
 
 #[derive(Properties, PartialEq)]
-pub struct IconProps {
+pub(crate) struct IconProps {
     pub name: &'static str,
     #[prop_or_default]
     pub class: Classes,
 }
 
 #[component]
-pub fn Icon(props: &IconProps) -> Html {
+pub(crate) fn Icon(props: &IconProps) -> Html {
     html! { <svg class={classes!("i", props.class.clone())} aria-hidden="true"><use href={format!("#{}", props.name)} /></svg> }
 }
 
@@ -23,13 +23,13 @@ pub(crate) fn Glyph(props: &IconProps) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct HotkeyProps {
+pub(crate) struct HotkeyProps {
     pub name: &'static str,
 }
 
 /// Renders the keyboard shortcut `props.name` as a hint next to a control's label. CSS generates the text, so that
 /// screen readers do not read it as part of the label.
 #[component]
-pub fn Hotkey(props: &HotkeyProps) -> Html {
+pub(crate) fn Hotkey(props: &HotkeyProps) -> Html {
     html! { <kbd aria-hidden="true" data-key={props.name} /> }
 }

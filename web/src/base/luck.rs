@@ -2,11 +2,11 @@
 //! generator.
 
 /// Returns a random index in `0..of`.
-pub fn random_index(of: usize) -> usize {
+pub(crate) fn random_index(of: usize) -> usize {
     (js_sys::Math::random() * of as f64) as usize
 }
 
 /// Returns a random seed for a troubleshooting lesson or a practice interview, so that each attempt differs.
-pub fn seed() -> u64 {
+pub(crate) fn seed() -> u64 {
     random_index(u32::MAX as usize) as u64
 }

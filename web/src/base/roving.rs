@@ -9,7 +9,7 @@ use web_sys::{Element, HtmlElement, KeyboardEvent};
 /// Handles an arrow, Home or End key press by moving the keyboard focus to another item of a list. `target` is the
 /// focused element, and the list is its nearest ancestor with a `data-roving` attribute. Returns `false` if there is no
 /// such list or the list does not use the key.
-pub fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
+pub(crate) fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
     let Some(list) = target.and_then(|target| target.closest("[data-roving]").ok().flatten()) else { return false };
     let across = list.get_attribute("data-roving").as_deref() == Some("horizontal");
     let grid = list.get_attribute("data-roving").as_deref() == Some("grid");

@@ -8,7 +8,7 @@ use lab_common::sorted::SortedMap;
 pub(crate) const SETTINGS_KEY: &str = "kafka-lab.settings";
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Storage {
+pub(crate) enum Storage {
     Local,
     Session,
 }
@@ -38,12 +38,12 @@ fn scoped(key: &str) -> String {
 }
 
 impl Storage {
-    pub fn get(self, key: &str) -> Option<String> {
+    pub(crate) fn get(self, key: &str) -> Option<String> {
         let unsaved = UNSAVED.with_borrow(|unsaved| unsaved.get(&(self, key.into())).cloned());
         unsaved.or_else(|| self.area()?.get_item(&scoped(key)).ok()?)
     }
 
-    pub fn set(self, key: &str, value: String) {
+    pub(crate) fn set(self, key: &str, value: String) {
         let is_saved = self.area().is_some_and(|area| area.set_item(&scoped(key), &value).is_ok());
         UNSAVED.with_borrow_mut(|unsaved| match is_saved {
             true => unsaved.remove(&(self, key.into())),
@@ -51,7 +51,7 @@ impl Storage {
         });
     }
 
-    pub fn remove(self, key: &str) {
+    pub(crate) fn remove(self, key: &str) {
         UNSAVED.with_borrow_mut(|unsaved| unsaved.remove(&(self, key.into())));
         if let Some(area) = self.area() {
             let _ = area.remove_item(&scoped(key));
@@ -60,7 +60,7 @@ impl Storage {
 
     /// Whether a value stored under `key` survives a page reload. False if storage is blocked, or if the last write of
     /// `key` failed and is held only in memory.
-    pub fn persists(self, key: &str) -> bool {
+    pub(crate) fn persists(self, key: &str) -> bool {
         self.area().is_some() && UNSAVED.with_borrow(|unsaved| !unsaved.contains_key(&(self, key.into())))
     }
 

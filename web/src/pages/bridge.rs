@@ -22,7 +22,7 @@ use crate::state::{
 ///   on invalid input. With `{session}`, it replays that link instead.
 /// - `replay(base64)` takes a base64 recording from `kafka-lab up --record` and returns `{node, program, hash, inputs,
 ///   matches, why}`.
-pub fn install(lab: &Lab) {
+pub(crate) fn install(lab: &Lab) {
     let lab = lab.clone();
     install_with(move || lab);
 }

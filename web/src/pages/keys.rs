@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// The keyboard shortcuts as (keys, description) pairs, for the help dialog.
-pub const KEYS: [(&str, &str); 23] = [
+pub(crate) const KEYS: [(&str, &str); 23] = [
     ("Space", "play or pause; a focused button is pressed with Enter"),
     ("→ ←", "next, previous event"),
     ("Shift → ←", "next, previous interesting moment"),
@@ -43,7 +43,7 @@ pub const KEYS: [(&str, &str); 23] = [
     ("Tab, ↑ ↓", "move between controls, and inside a list"),
 ];
 
-pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapshot) {
+pub(crate) fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapshot) {
     let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
     let tag = target.as_ref().map(|target| target.tag_name()).unwrap_or_default();
     let key = event.key();

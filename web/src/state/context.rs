@@ -12,30 +12,30 @@ use crate::state::{
 };
 
 #[derive(Clone, PartialEq)]
-pub struct Handles {
+pub(crate) struct Handles {
     pub lab: Lab,
     pub choose: UiDispatcher,
 }
 
 #[hook]
-pub fn use_lab() -> Lab {
+pub(crate) fn use_lab() -> Lab {
     use_context::<Handles>().expect("App provides the handles").lab
 }
 
 #[hook]
-pub fn use_choose() -> UiDispatcher {
+pub(crate) fn use_choose() -> UiDispatcher {
     use_context::<Handles>().expect("App provides the handles").choose
 }
 
 #[hook]
-pub fn use_marked() -> Marked {
+pub(crate) fn use_marked() -> Marked {
     use_context::<Marked>().unwrap_or_default()
 }
 
 /// The records that the page highlights: the selected record, and any that a consumer group skipped or processed twice.
 /// This is a separate Yew context, so that a change re-renders only the components that show records.
 #[derive(Clone, Default, PartialEq)]
-pub struct Marked {
+pub(crate) struct Marked {
     /// The record selected in the inspector.
     pub picked: Option<RecordId>,
     pub anomalies: Rc<[ProcessingAnomaly]>,
@@ -44,7 +44,7 @@ pub struct Marked {
 /// A hook that returns a click handler. On each click, the handler calls `choice` and applies the resulting `UiAction`
 /// to the page's UI state.
 #[hook]
-pub fn use_click<F: Fn() -> UiAction + 'static>(choice: F) -> Callback<MouseEvent> {
+pub(crate) fn use_click<F: Fn() -> UiAction + 'static>(choice: F) -> Callback<MouseEvent> {
     let choose = use_choose();
     Callback::from(move |_| choose.dispatch(choice()))
 }

@@ -78,7 +78,7 @@ impl File {
 }
 
 /// Returns the names of the files that the URL fragment `address` needs and that have not been downloaded yet.
-pub fn missing(address: &str) -> Vec<&'static str> {
+pub(crate) fn missing(address: &str) -> Vec<&'static str> {
     let address = address.trim_start_matches('#');
     let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
     let name = about.unwrap_or_default().split(['/', '&']).next().unwrap_or_default();
@@ -138,7 +138,7 @@ pub(crate) async fn fetch_for(address: &str) {
 }
 
 /// Like [`fetch_all`], for a caller that reports a missing lesson when it opens that lesson.
-pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
+pub(crate) async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     let _ = fetch_all(Vec::from_iter(names), &|_, _| ()).await;
 }
 

@@ -9,7 +9,7 @@ use crate::base::{
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Theme {
+pub(crate) enum Theme {
     #[default]
     System,
     Light,
@@ -17,9 +17,9 @@ pub enum Theme {
 }
 
 impl Theme {
-    pub const ALL: [Self; 3] = [Self::System, Self::Light, Self::Dark];
+    pub(crate) const ALL: [Self; 3] = [Self::System, Self::Light, Self::Dark];
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::System => "follows the system",
             Self::Light => "light",
@@ -27,7 +27,7 @@ impl Theme {
         }
     }
 
-    pub fn next(self) -> Self {
+    pub(crate) fn next(self) -> Self {
         match self {
             Self::System => Self::Light,
             Self::Light => Self::Dark,
@@ -38,7 +38,7 @@ impl Theme {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Settings {
+pub(crate) struct Settings {
     pub theme: Theme,
     /// Whether single-key shortcuts are enabled. WCAG 2.1.4 requires a way to turn them off.
     pub shortcuts: bool,
@@ -54,13 +54,13 @@ impl Default for Settings {
 }
 
 impl Settings {
-    pub fn load() -> Self {
+    pub(crate) fn load() -> Self {
         Storage::Local.get(SETTINGS_KEY).and_then(|text| salvage(&text, |_| true)).unwrap_or_default()
     }
 
     /// Saves these settings to the browser's local storage. Only fields that differ from the saved settings are
     /// written, so saved fields that this version does not know or cannot parse are preserved.
-    pub fn store(&self) {
+    pub(crate) fn store(&self) {
         let fields = |settings: &Self| parse::<Object>(&to_json(settings)).unwrap_or_default();
         let (before, mut changed) = (fields(&Self::load()), fields(self));
         changed.retain(|name, value| before.get(name) != Some(value));
@@ -73,7 +73,7 @@ impl Settings {
 
     /// Applies the theme and the reduced-motion setting to the page, by setting `data-theme` and `data-motion` on the
     /// root element.
-    pub fn apply(&self) {
+    pub(crate) fn apply(&self) {
         let Some(window) = web_sys::window() else { return };
         let matches = |query: &str| window.match_media(query).ok().flatten().is_some_and(|m| m.matches());
         let dark = match self.theme {
@@ -91,7 +91,7 @@ impl Settings {
 
 /// Whether animations are turned off, by either the page's settings or the operating system's reduced-motion
 /// preference. Reads the `data-motion` attribute that `Settings::apply` sets.
-pub fn less_motion() -> bool {
+pub(crate) fn less_motion() -> bool {
     let root = web_sys::window().and_then(|window| window.document()).and_then(|document| document.document_element());
     root.and_then(|root| root.get_attribute("data-motion")).as_deref() == Some("less")
 }

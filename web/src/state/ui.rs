@@ -10,14 +10,14 @@ use yew::prelude::*;
 use crate::state::{model::RecordId, settings::Settings};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tab {
+pub(crate) enum Tab {
     State,
     Why,
     Wire,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Dock {
+pub(crate) enum Dock {
     Console,
     Events,
     Metrics,
@@ -25,7 +25,7 @@ pub enum Dock {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Dialog {
+pub(crate) enum Dialog {
     Build,
     Help,
     Words,
@@ -54,7 +54,7 @@ pub(crate) enum Measure {
 
 /// The item that the user has selected, whose details the inspector panel shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Selection {
+pub(crate) enum Selection {
     Partition(TopicPartition),
     Node(NodeId),
     Event(EventId),
@@ -62,7 +62,7 @@ pub enum Selection {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Ui {
+pub(crate) struct Ui {
     /// The scene that the user has chosen, such as replication, or `None` for the whole cluster.
     pub scene: Option<Scene>,
     pub selection: Selection,
@@ -95,7 +95,7 @@ pub struct Ui {
     pub inspecting: bool,
 }
 
-pub enum UiAction {
+pub(crate) enum UiAction {
     Scene(Option<Scene>),
     /// Opens a part in the picture and in the inspector.
     Select(Selection),
@@ -126,7 +126,7 @@ pub enum UiAction {
 
 impl Ui {
     /// Creates the initial view state, with the whole cluster and with `partition` open.
-    pub fn new(partition: TopicPartition) -> Self {
+    pub(crate) fn new(partition: TopicPartition) -> Self {
         Self {
             scene: None,
             selection: Selection::Partition(partition.clone()),
@@ -254,5 +254,5 @@ impl Reducible for Ui {
     }
 }
 
-pub type UiHandle = UseReducerHandle<Ui>;
-pub type UiDispatcher = UseReducerDispatcher<Ui>;
+pub(crate) type UiHandle = UseReducerHandle<Ui>;
+pub(crate) type UiDispatcher = UseReducerDispatcher<Ui>;

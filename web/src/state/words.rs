@@ -17,16 +17,16 @@ const WAITS: &str =
     "wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// The names of the web console's commands, separated by whitespace. They are used for tab completion.
-pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-repair disk-replace move-replica cut slow reset heal restart-producer add-broker add-consumer another-consumer remove-consumer consumer \
+pub(crate) const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-repair disk-replace move-replica cut slow reset heal restart-producer add-broker add-consumer another-consumer remove-consumer consumer \
                          new-controller add-controller remove-controller format-controller \
                          remote-storage produce producer hold-markers release-markers configure load topics create-topic admin play wait until help";
 
 /// Returns the console's help text for all commands.
-pub fn commands() -> String {
+pub(crate) fn commands() -> String {
     format!("{TOOLS}\n{ACTION_HELP}\n{WAITS}")
 }
 
-pub fn help(view: &ClusterView) -> String {
+pub(crate) fn help(view: &ClusterView) -> String {
     let clients = client_names(view).into_iter().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
     let kinds = if view.externals.is_empty() { "clients" } else { "clients and other systems" };
     let controllers = ids(model::controllers(view).map(|node| node.id));
@@ -40,7 +40,7 @@ fn ids(ids: impl Iterator<Item = NodeId>) -> String {
 
 /// Translates one of the lab's short admin commands into the equivalent command line for Kafka's tools. For example,
 /// `topics create shop` becomes a `kafka-topics --create` command. Returns `None` if there is no equivalent.
-pub fn as_tool(line: &str) -> Option<String> {
+pub(crate) fn as_tool(line: &str) -> Option<String> {
     Some(match parse(line, &ClusterView::default()).ok()? {
         Action::CreateTopic { topic, partitions, replication_factor, configs } => {
             let mut line = format!(

@@ -9,7 +9,7 @@ use lab_runtime::view::ClusterView;
 const SETTLE_MS: u32 = 14_000;
 const QUORUM_CUTS: &str = "cut 101 102; try cut 101 103; try cut 102 103";
 
-pub struct Sample {
+pub(crate) struct Sample {
     pub scenario: String,
     pub script: String,
     pub seed: u64,
@@ -19,7 +19,7 @@ pub struct Sample {
 }
 
 /// Generates a cluster with up to four overlapping faults.
-pub fn generated(seed: u64) -> Sample {
+pub(crate) fn generated(seed: u64) -> Sample {
     let mut rng = Rng::with_seed(seed);
     let shares_roles = seed.is_multiple_of(5);
     let cuts_quorum = seed % 10 == 3;
@@ -84,7 +84,7 @@ fn scenario(brokers: u32, controllers: u32, rng: &mut Rng) -> String {
 }
 
 /// Merges each controller 10N into broker N, because the simulator has no node with both roles.
-pub fn with_shared_roles(mut view: ClusterView) -> ClusterView {
+pub(crate) fn with_shared_roles(mut view: ClusterView) -> ClusterView {
     let shared = |id: NodeId| NodeId(id.0 % 100);
     let controllers: Vec<_> = view.nodes.extract_if(.., |node| node.kind == NodeKind::Controller).collect();
     for (node, twin) in view.nodes.iter_mut().zip(controllers) {
@@ -98,7 +98,7 @@ pub fn with_shared_roles(mut view: ClusterView) -> ClusterView {
 }
 
 /// Returns a bank whose scripts kill and start controller 10N together with broker N, and observe it as node N.
-pub fn bank_for_shared_roles() -> Lesson {
+pub(crate) fn bank_for_shared_roles() -> Lesson {
     let [lesson, words, quiz] = lab_catalog::files::read_parts(&super::path("cluster-quiz")).unwrap();
 
     let mut shared = String::new();
@@ -124,7 +124,7 @@ fn with_twin(action: &str, is_repair: bool) -> String {
 
 /// Removes what `attach` does not learn about the servers. The clients stay, so that a fork can act on them. Returns
 /// `None` for a cluster without an active controller, or without the healthy network that the questions assume.
-pub fn attached(mut view: ClusterView) -> Option<ClusterView> {
+pub(crate) fn attached(mut view: ClusterView) -> Option<ClusterView> {
     for node in &mut view.nodes {
         for partition in node.controller.iter_mut().flat_map(|it| &mut it.active).flat_map(|it| &mut it.partitions) {
             partition.elr.clear();

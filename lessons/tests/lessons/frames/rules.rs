@@ -18,14 +18,14 @@ use lab_sim::sim::World;
 
 use super::text;
 
-pub type Verdict = Result<(), String>;
+pub(crate) type Verdict = Result<(), String>;
 
-pub fn require(holds: bool, fault: &str) -> Verdict {
+pub(crate) fn require(holds: bool, fault: &str) -> Verdict {
     if holds { Ok(()) } else { Err(fault.into()) }
 }
 
 /// Checks `frame` against `view`. `world` has the events up to then, and may have later ones.
-pub fn check_frame(frame: &Frame, view: &ClusterView, world: &World) -> Verdict {
+pub(crate) fn check_frame(frame: &Frame, view: &ClusterView, world: &World) -> Verdict {
     require(frame.time == view.at, "the frame and the view are of different instants")?;
     for (flight, _) in &frame.flights {
         check_flight(flight, view, world).map_err(|fault| format!("{}: {fault}", text::flight(flight)))?;
@@ -104,18 +104,18 @@ fn check_payload(transfer: &Transfer, frame: &FrameFacts, view: &ClusterView) ->
     require(is_carried, "its frame carries something else")
 }
 
-pub fn is_running(view: &ClusterView, id: NodeId) -> bool {
+pub(crate) fn is_running(view: &ClusterView, id: NodeId) -> bool {
     let client = || view.clients.iter().map(|client| client.who()).find(|it| it.id == id).map(|it| it.process);
     !matches!(view.node(id).map(|node| node.process).or_else(client), Some(ProcessState::Down | ProcessState::Paused))
 }
 
-pub fn is_cut(view: &ClusterView, from: NodeId, to: NodeId) -> bool {
+pub(crate) fn is_cut(view: &ClusterView, from: NodeId, to: NodeId) -> bool {
     view.links.iter().any(|it| it.cut && ((it.a, it.b) == (from, to) || !it.one_way && (it.b, it.a) == (from, to)))
 }
 
 /// The records and offsets that earlier frames have shown as committed.
 #[derive(Default)]
-pub struct Commitments {
+pub(crate) struct Commitments {
     /// Each record by its offset and leader epoch (KIP-101).
     records: BTreeMap<TopicPartition, BTreeSet<(i64, i32)>>,
     offsets: BTreeMap<(String, TopicPartition), i64>,
@@ -125,7 +125,7 @@ pub struct Commitments {
 
 impl Commitments {
     /// Releases whatever `event` reports as lost.
-    pub fn observe(&mut self, event: &Event) {
+    pub(crate) fn observe(&mut self, event: &Event) {
         match &event.kind {
             EventKind::RecordsLost { partition, from, .. }
             | EventKind::BecameLeader { partition, start_offset: from, .. }
@@ -141,7 +141,7 @@ impl Commitments {
         }
     }
 
-    pub fn check_offsets(&mut self, view: &ClusterView) -> Verdict {
+    pub(crate) fn check_offsets(&mut self, view: &ClusterView) -> Verdict {
         for group in view.groups() {
             for (partition, offset) in group.committed {
                 let key = (group.id.clone(), partition);
@@ -156,7 +156,7 @@ impl Commitments {
         Ok(())
     }
 
-    pub fn check_records(&mut self, view: &ClusterView, history: History<'_>) -> Verdict {
+    pub(crate) fn check_records(&mut self, view: &ClusterView, history: History<'_>) -> Verdict {
         for headline in view.headline().iter().filter(|it| is_drawn(&it.partition.name)) {
             let partition = &headline.partition;
             let committed = self.records.entry(partition.name.clone()).or_default();

@@ -10,7 +10,7 @@ use lab_lessons::{
     course::library::lessons,
     format::model::Lesson,
     step::{
-        LinkKind, StepRun, Surroundings,
+        self, LinkKind, StepRun, Surroundings,
         picture::{Band, Body, Picture, RecordStatusKind, TileKind, Tone},
         places,
         scheduler::{PREMISE_MS, StepScheduler},
@@ -31,9 +31,9 @@ use super::{
 use crate::charts;
 
 /// Shorter than any flight.
-pub const TICK_MS: f64 = 250.0;
+pub(crate) const TICK_MS: f64 = 250.0;
 
-pub struct Played {
+pub(crate) struct Played {
     pub scheduler: StepScheduler,
     /// The picture and the frame at each tick after the premise.
     pub frames: Vec<(Picture, Frame)>,
@@ -41,7 +41,7 @@ pub struct Played {
 }
 
 /// Plays `run` as the page does, and checks each frame.
-pub fn play(lesson: &Lesson, run: &StepRun) -> Played {
+pub(crate) fn play(lesson: &Lesson, run: &StepRun) -> Played {
     let scheduler = StepScheduler::new(lesson, run);
     let mut replay = timeline::beginning_with(run.premise.world.clone(), run.ending.world.actions().to_vec());
     let mut progress = run.premise.progress.clone();

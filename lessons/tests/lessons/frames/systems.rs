@@ -21,7 +21,7 @@ use super::{
 };
 
 /// Checks that `flight` has a wire, that each actor at its ends takes part in its frame, and that a data store has its record.
-pub fn check_flight(system: &System, flight: &Flight) -> Verdict {
+pub(crate) fn check_flight(system: &System, flight: &Flight) -> Verdict {
     let (index, is_reversed) = system.wire_of(flight).ok_or("it has no wire")?;
     let wire = &system.wires[index];
     let [from, to] = if is_reversed { [&wire.to, &wire.from] } else { [&wire.from, &wire.to] };

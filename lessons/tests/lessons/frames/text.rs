@@ -11,9 +11,9 @@ use lab_picture::{
 use lab_runtime::view::ClusterView;
 
 /// The number of a replica's newest records that the map can have space for.
-pub const DRAWN_RECORDS: i64 = 8;
+pub(crate) const DRAWN_RECORDS: i64 = 8;
 
-pub fn label(flight: &Flight) -> String {
+pub(crate) fn label(flight: &Flight) -> String {
     let transfer = &flight.transfer;
     match &transfer.content {
         Content::Records { count, .. } => format!("×{count}"),
@@ -25,16 +25,16 @@ pub fn label(flight: &Flight) -> String {
     }
 }
 
-pub fn flight(flight: &Flight) -> String {
+pub(crate) fn flight(flight: &Flight) -> String {
     let arrow = if flight.transfer.is_lost { "-x" } else { "->" };
     format!("{}: {} {arrow} {}", label(flight), flight.from, flight.to)
 }
 
-pub fn countdown(countdown: &Countdown) -> String {
+pub(crate) fn countdown(countdown: &Countdown) -> String {
     format!("timer on {}: {} ({} ms)", countdown.place, countdown.outcome(), countdown.timer.length_ms)
 }
 
-pub fn motion(frame: &Frame) -> String {
+pub(crate) fn motion(frame: &Frame) -> String {
     let mut text = format!("at {} µs, {:?}\n", frame.time.0, frame.pace);
     for (it, share) in &frame.flights {
         writeln!(text, "{} {}, {share:.2}", if it.is_pulse { "pulse" } else { "flight" }, flight(it)).unwrap();
@@ -47,7 +47,7 @@ pub fn motion(frame: &Frame) -> String {
 }
 
 /// Returns the values that the map draws. `?` marks a record that is not committed, and `!` one that has diverged.
-pub fn map(view: &ClusterView, history: History<'_>) -> String {
+pub(crate) fn map(view: &ClusterView, history: History<'_>) -> String {
     let mut text = String::new();
     for headline in view.headline().iter().filter(|it| is_drawn(&it.partition.name)) {
         let name = &headline.partition.name;

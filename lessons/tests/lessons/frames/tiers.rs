@@ -27,7 +27,7 @@ use super::{
 };
 
 /// Checks that each end of `flight` is drawn and takes part in its frame, and that a log has the record that it gives.
-pub fn check_flight(tiers: &Tiers, flight: &Flight, view: &ClusterView) -> Verdict {
+pub(crate) fn check_flight(tiers: &Tiers, flight: &Flight, view: &ClusterView) -> Verdict {
     let transfer = &flight.transfer;
     for (place, process) in [(&flight.from, transfer.sender), (&flight.to, transfer.receiver)] {
         let Some(Spot::Item(name)) = place.spot_in(ROW) else { return Err("it leaves the system".into()) };

@@ -17,7 +17,7 @@ const KEPT: usize = 20;
 const RECOUNT_MS: f64 = 15_000.0;
 
 #[derive(Properties, PartialEq)]
-pub struct AnnouncerProps {
+pub(crate) struct AnnouncerProps {
     pub snapshot: Rc<Snapshot>,
     /// The partition that is open in the picture, or `None` if the page has a live region of its own.
     pub focus: Option<TopicPartition>,
@@ -64,7 +64,7 @@ impl Log {
 }
 
 #[component]
-pub fn Announcer(AnnouncerProps { snapshot, focus }: &AnnouncerProps) -> Html {
+pub(crate) fn Announcer(AnnouncerProps { snapshot, focus }: &AnnouncerProps) -> Html {
     let lab = use_lab();
     let log = use_mut_ref(|| Log { now: snapshot.now, ..Log::default() });
     let mut log = log.borrow_mut();

@@ -32,13 +32,13 @@ use crate::{
 };
 
 #[derive(Properties, PartialEq)]
-pub struct DialogsProps {
+pub(crate) struct DialogsProps {
     pub ui: Rc<Ui>,
     pub snapshot: Rc<Snapshot>,
 }
 
 #[component]
-pub fn Dialogs(props: &DialogsProps) -> Html {
+pub(crate) fn Dialogs(props: &DialogsProps) -> Html {
     let choose = use_choose();
     let panel = use_node_ref();
     let before = use_mut_ref(|| None::<HtmlElement>);

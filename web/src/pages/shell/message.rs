@@ -6,13 +6,13 @@ use yew::prelude::*;
 use crate::state::lab::Notification;
 
 #[derive(Properties, PartialEq)]
-pub struct MessageProps {
+pub(crate) struct MessageProps {
     pub notification: Notification,
     pub dismiss: Callback<MouseEvent>,
 }
 
 #[component]
-pub fn Message(props: &MessageProps) -> Html {
+pub(crate) fn Message(props: &MessageProps) -> Html {
     let Notification { text, is_problem, link, suggestion } = &props.notification;
     let shown = use_node_ref();
     {

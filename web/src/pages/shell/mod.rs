@@ -9,8 +9,8 @@ mod reset;
 mod share;
 mod word;
 
-pub use announcer::Announcer;
-pub use dialogs::Dialogs;
-pub use message::Message;
-pub use other_tab::OneTab;
-pub use word::WordCard;
+pub(crate) use announcer::Announcer;
+pub(crate) use dialogs::Dialogs;
+pub(crate) use message::Message;
+pub(crate) use other_tab::OneTab;
+pub(crate) use word::WordCard;

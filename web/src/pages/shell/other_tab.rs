@@ -7,7 +7,7 @@ use yew::prelude::*;
 use crate::state::saved;
 
 #[derive(Properties, PartialEq)]
-pub struct OneTabProps {
+pub(crate) struct OneTabProps {
     pub address: AttrValue,
     /// The lesson or practice interview to show. This content is hidden while the user continues in another browser
     /// tab, and is rebuilt from the stored progress when the user returns.
@@ -15,7 +15,7 @@ pub struct OneTabProps {
 }
 
 #[component]
-pub fn OneTab(props: &OneTabProps) -> Html {
+pub(crate) fn OneTab(props: &OneTabProps) -> Html {
     let is_elsewhere = use_state_eq(|| false);
     let set = is_elsewhere.setter();
     use_effect_with(props.address.clone(), move |address| {

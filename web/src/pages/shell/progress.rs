@@ -15,7 +15,7 @@ const MAX_MEGABYTES: u32 = 5;
 const NAME: &str = "kafka-lab-progress.json";
 
 #[component]
-pub fn Progress() -> Html {
+pub(crate) fn Progress() -> Html {
     let saved = use_saved_progress();
     let message = use_state(|| None::<String>);
     // A data URL contains the file, so nothing is sent to a server.

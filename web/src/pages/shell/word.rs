@@ -30,7 +30,7 @@ struct Tooltip {
 }
 
 #[component]
-pub fn WordCard() -> Html {
+pub(crate) fn WordCard() -> Html {
     let explained = use_state_eq(|| None::<Tooltip>);
     {
         let set = explained.setter();
@@ -90,7 +90,7 @@ fn tooltip_for(event: &Event) -> Option<Tooltip> {
 /// Renders the body of the glossary dialog: every term in alphabetical order, with an option to list only those that
 /// appear in the cluster diagram.
 #[component]
-pub fn Glossary() -> Html {
+pub(crate) fn Glossary() -> Html {
     let lesson = use_lab().lesson().map(|lesson| lesson.number);
     let drawn = use_memo(lesson, |lesson| {
         let is_known = |word: &&Word| lesson.is_none_or(|lesson| word.is_known_in(lesson));

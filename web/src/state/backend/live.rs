@@ -36,7 +36,7 @@ const MAX_CACHED_FRAMES: usize = 100;
 
 /// The state of the page's WebSocket connection to a real cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct LiveState {
+pub(crate) struct LiveState {
     pub connected: bool,
     pub bootstrap: String,
     /// The error that prevents the page from showing the real cluster, if any.
@@ -77,7 +77,7 @@ type ActionCallback = Box<dyn FnOnce(Result<(), String>)>;
 
 /// A handle to a real cluster, which the page observes and controls through a WebSocket. The socket's callbacks store
 /// each update from the server in `shared`.
-pub struct Live {
+pub(crate) struct Live {
     shared: Rc<RefCell<Shared>>,
 }
 
@@ -85,7 +85,7 @@ impl Live {
     /// Starts connecting to the real cluster behind the server that served the page. If a `lesson` is given, the server
     /// is asked to set up that lesson's topics and clients. `changed` is called whenever there is something new to
     /// render.
-    pub fn connect(lesson: Option<String>, changed: Rc<dyn Fn()>) -> Self {
+    pub(crate) fn connect(lesson: Option<String>, changed: Rc<dyn Fn()>) -> Self {
         let shared = Rc::new(RefCell::new(Shared { lesson, ..Shared::default() }));
         let live = Self { shared: Rc::clone(&shared) };
         spawn_local(async move {
@@ -97,7 +97,7 @@ impl Live {
         live
     }
 
-    pub fn unavailable_reason(&self, ability: Ability) -> Option<String> {
+    pub(crate) fn unavailable_reason(&self, ability: Ability) -> Option<String> {
         let (word, ours) = match ability {
             Ability::Rewind => ("rewind", "A real cluster cannot be rewound: only a simulation can."),
             Ability::Fork => ("fork", "A real cluster cannot be forked: only a simulation can."),
@@ -115,17 +115,17 @@ impl Live {
 
     /// Returns the result of the server's attempt to set up the lesson's topics and clients on the real cluster, or
     /// `None` if there is no result yet.
-    pub fn lesson_setup_result(&self) -> Option<Result<(), String>> {
+    pub(crate) fn lesson_setup_result(&self) -> Option<Result<(), String>> {
         self.shared.borrow().lesson_begun.clone()
     }
 
-    pub fn state(&self) -> LiveState {
+    pub(crate) fn state(&self) -> LiveState {
         self.shared.borrow().state.clone()
     }
 
     /// Returns the cluster's current state as its nodes report it. Clients send no reports, so client state is derived
     /// from what the brokers know.
-    pub fn view(&self) -> ClusterView {
+    pub(crate) fn view(&self) -> ClusterView {
         let shared = self.shared.borrow();
         let mut view = shared.view.view().clone();
         view.at = shared.now();
@@ -137,17 +137,17 @@ impl Live {
     }
 
     /// Returns the server's time at its latest update.
-    pub fn reported_at(&self) -> Option<Time> {
+    pub(crate) fn reported_at(&self) -> Option<Time> {
         self.shared.borrow().clock.map(|(at, _)| at)
     }
 
-    pub fn now(&self) -> Time {
+    pub(crate) fn now(&self) -> Time {
         self.shared.borrow().now()
     }
 
     /// Returns the raw bytes of the request or response whose `Sent` event has this `id`, if they are cached. Otherwise
     /// requests them from the server and returns `None`. The page is notified to render again when they arrive.
-    pub fn frame(&self, id: EventId) -> Option<Bytes> {
+    pub(crate) fn frame(&self, id: EventId) -> Option<Bytes> {
         let mut shared = self.shared.borrow_mut();
         if let Some(known) = shared.frames.get(&id) {
             return known.clone();
@@ -161,28 +161,28 @@ impl Live {
         None
     }
 
-    pub fn event_count(&self) -> usize {
+    pub(crate) fn event_count(&self) -> usize {
         let shared = self.shared.borrow();
         shared.forgotten + shared.events.len()
     }
 
-    pub fn events_since(&self, index: usize) -> Vec<Event> {
+    pub(crate) fn events_since(&self, index: usize) -> Vec<Event> {
         let shared = self.shared.borrow();
         shared.events.iter().skip(index.saturating_sub(shared.forgotten)).cloned().collect()
     }
 
-    pub fn event(&self, id: EventId) -> Option<Event> {
+    pub(crate) fn event(&self, id: EventId) -> Option<Event> {
         self.shared.borrow().events.iter().rev().find(|event| event.id == id).cloned()
     }
 
     /// Sends the action. A rejection is reported later by [`Self::take_rejections`].
-    pub fn act(&mut self, action: &Action) -> Result<(), String> {
+    pub(crate) fn act(&mut self, action: &Action) -> Result<(), String> {
         self.shared.borrow_mut().send(request_for(action)?).map(|_| ())
     }
 
     /// Sends a user's action, such as killing a broker, to the real cluster. Calls `done` with the server's result when
     /// it arrives, or immediately with an error if the action cannot be sent.
-    pub fn act_then(&mut self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
+    pub(crate) fn act_then(&mut self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
         let mut shared = self.shared.borrow_mut();
         match request_for(action).and_then(|request| shared.send(request)) {
             Ok(id) => drop(shared.waiting.insert(id, Box::new(done))),
@@ -192,11 +192,11 @@ impl Live {
 
     /// Returns the latest Kafka tool command typed into the page's console, with its output so far, or `None` if there
     /// is none.
-    pub fn typed(&self) -> Option<TerminalCommand> {
+    pub(crate) fn typed(&self) -> Option<TerminalCommand> {
         self.shared.borrow().typed.clone()
     }
 
-    pub fn take_rejections(&mut self) -> Vec<String> {
+    pub(crate) fn take_rejections(&mut self) -> Vec<String> {
         std::mem::take(&mut self.shared.borrow_mut().rejected)
     }
 }

@@ -8,7 +8,7 @@ mod replay;
 mod sim;
 mod worker;
 
-pub use bench::{Run, bench};
+pub(crate) use bench::{Run, bench};
 use bytes::Bytes;
 use lab_common::id::EventId;
 use lab_lessons::{
@@ -26,7 +26,7 @@ use lab_runtime::{
     trace::Event,
     view::{Action, ClusterView, TerminalCommand},
 };
-pub use lab_sim::sim::{
+pub(crate) use lab_sim::sim::{
     Choice, Draft, Line, MEASURES, Measure, Scenario, Session,
     compare::{Comparison, Side},
     settings,
@@ -35,20 +35,20 @@ use lab_sim::{
     goal::Evidence,
     sim::{World, write},
 };
-pub use live::{Live, LiveState};
-pub use replay::replay;
-pub use sim::Sim;
+pub(crate) use live::{Live, LiveState};
+pub(crate) use replay::replay;
+pub(crate) use sim::Sim;
 pub(crate) use worker::Job;
-pub use worker::{RunningWorker, SeedResult, Task, work};
+pub(crate) use worker::{RunningWorker, SeedResult, Task, work};
 
 /// Validates the scenario `text` by simulating it briefly with `seed`. Returns the URL fragment (without `#`) that
 /// opens the scenario. If the scenario is invalid, the error tells the user what to change.
-pub fn begin(text: &str, seed: u64) -> Result<String, String> {
+pub(crate) fn begin(text: &str, seed: u64) -> Result<String, String> {
     lab_sim::sim::trial::begin(text, seed).map(|session| format!("s={}", session.to_link()))
 }
 
 /// A cluster that the page can observe and control.
-pub enum Backend {
+pub(crate) enum Backend {
     /// A cluster that is simulated in the browser.
     Sim(Box<Sim>),
     /// A real cluster, reached through a WebSocket to the server that served the page.
@@ -57,7 +57,7 @@ pub enum Backend {
 
 /// A feature of the page, such as rewinding, that a simulated cluster always supports but a real cluster may not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ability {
+pub(crate) enum Ability {
     Rewind,
     Fork,
     Share,
@@ -68,7 +68,7 @@ pub enum Ability {
 
 /// A note that tells a learner who uses a real cluster that a quiz answer was computed in the simulator instead.
 #[derive(Clone, Debug, PartialEq)]
-pub struct StandInNote {
+pub(crate) struct StandInNote {
     /// The note's text. It describes the simulated cluster on which the quiz answer was computed, and how that cluster
     /// differs from the learner's real one.
     pub says: String,
@@ -79,7 +79,7 @@ pub struct StandInNote {
 /// A request to move the simulation to its next or previous event. The `Interesting` variants stop only at significant
 /// events, such as a fault, an election or an ISR change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub(crate) enum Step {
     Next,
     Previous,
     NextInteresting,
@@ -89,7 +89,7 @@ pub enum Step {
 /// One alternative history of the simulation, as listed on the page. Besides the first run, a branch is created when
 /// the user rewinds and acts differently, or reruns the simulation with a changed setting.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Branch {
+pub(crate) struct Branch {
     pub name: String,
     pub current: bool,
     /// The index of the simulation branch that this branch split from, and the simulated time of the split. `None` for
@@ -118,14 +118,14 @@ pub(crate) fn built_in_text(written: &str) -> Option<&'static str> {
 
 impl Backend {
     /// Returns why `ability` is unavailable, for display in place of its control, or `None` if it is available.
-    pub fn unavailable_reason(&self, ability: Ability) -> Option<String> {
+    pub(crate) fn unavailable_reason(&self, ability: Ability) -> Option<String> {
         match self {
             Self::Sim(_) => None,
             Self::Live(live) => live.unavailable_reason(ability),
         }
     }
 
-    pub fn view(&self) -> ClusterView {
+    pub(crate) fn view(&self) -> ClusterView {
         match self {
             Self::Sim(sim) => sim.view(),
             Self::Live(live) => live.view(),
@@ -134,7 +134,7 @@ impl Backend {
 
     /// Returns the time of the cluster state that [`Self::view`] shows: the playback position of a simulation, or the
     /// present for a real cluster.
-    pub fn now(&self) -> Time {
+    pub(crate) fn now(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.now(),
             Self::Live(live) => live.now(),
@@ -143,7 +143,7 @@ impl Backend {
 
     /// Returns the time at which the page's timeline begins: the end of a simulated cluster's startup, or zero for a
     /// real cluster.
-    pub fn opens_at(&self) -> Time {
+    pub(crate) fn opens_at(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.opens_at(),
             Self::Live(_) => Time::ZERO,
@@ -152,7 +152,7 @@ impl Backend {
 
     /// Returns the latest time that the cluster has run to. After the user rewinds a simulation, this is later than the
     /// displayed time.
-    pub fn head(&self) -> Time {
+    pub(crate) fn head(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.head(),
             Self::Live(live) => live.now(),
@@ -160,7 +160,7 @@ impl Backend {
     }
 
     /// Returns the number of events that the cluster has emitted up to the displayed time, [`Self::now`].
-    pub fn event_count(&self) -> usize {
+    pub(crate) fn event_count(&self) -> usize {
         match self {
             Self::Sim(sim) => sim.event_count(),
             Self::Live(live) => live.event_count(),
@@ -169,14 +169,14 @@ impl Backend {
 
     /// Returns the cluster's events from number `index` onwards, oldest first. Events are numbered from 0 as they are
     /// emitted. Those that have since been discarded are omitted.
-    pub fn events_since(&self, index: usize) -> Vec<Event> {
+    pub(crate) fn events_since(&self, index: usize) -> Vec<Event> {
         match self {
             Self::Sim(sim) => sim.events_since(index),
             Self::Live(live) => live.events_since(index),
         }
     }
 
-    pub fn event(&self, id: EventId) -> Option<Event> {
+    pub(crate) fn event(&self, id: EventId) -> Option<Event> {
         match self {
             Self::Sim(sim) => sim.event(id),
             Self::Live(live) => live.event(id),
@@ -184,7 +184,7 @@ impl Backend {
     }
 
     /// Returns the raw bytes of the request or response whose `Sent` event has this `id`, if they are available.
-    pub fn frame(&self, id: EventId) -> Option<Bytes> {
+    pub(crate) fn frame(&self, id: EventId) -> Option<Bytes> {
         match self {
             Self::Sim(sim) => sim.frame(id),
             Self::Live(live) => live.frame(id),
@@ -195,7 +195,7 @@ impl Backend {
     /// `facts` holds the lesson's variables, and `before` the cluster's history so far.
     ///
     /// A real cluster cannot be copied, so a similar simulated one is used, and a note that says so is returned too.
-    pub fn compute_question(
+    pub(crate) fn compute_question(
         &self,
         lesson: &Lesson,
         template: &Template,
@@ -216,7 +216,7 @@ impl Backend {
     }
 
     /// Returns the simulated world, or `None` for a live cluster.
-    pub fn world(&self) -> Option<&World> {
+    pub(crate) fn world(&self) -> Option<&World> {
         match self {
             Self::Sim(sim) => Some(sim.world()),
             Self::Live(_) => None,
@@ -224,7 +224,7 @@ impl Backend {
     }
 
     /// A message for the user if the simulation exceeded a limit and stopped.
-    pub fn halted(&self) -> Option<String> {
+    pub(crate) fn halted(&self) -> Option<String> {
         let halt = self.world()?.halted()?;
         Some(format!("The simulation stopped at {}: {}.", crate::base::pace::seconds(halt.at), halt.why))
     }
@@ -233,7 +233,7 @@ impl Backend {
     /// precondition is met. `facts` holds the lesson's variables, and `before` is the cluster history observed so far.
     ///
     /// Always returns `None` for a real cluster, because its questions are computed on a separate simulation.
-    pub fn unmet_precondition(
+    pub(crate) fn unmet_precondition(
         &self,
         lesson: &Lesson,
         template: &Template,
@@ -248,7 +248,7 @@ impl Backend {
 
     /// Performs a user's action, such as killing a broker. The simulator returns an error immediately if it rejects the
     /// action. For a real cluster, `Ok` means only that the action was sent, and a rejection is reported later.
-    pub fn act(&mut self, action: &Action) -> Result<(), String> {
+    pub(crate) fn act(&mut self, action: &Action) -> Result<(), String> {
         match self {
             Self::Sim(sim) => sim.act(action),
             Self::Live(live) => live.act(action),
@@ -257,7 +257,7 @@ impl Backend {
 
     /// Returns the latest Kafka tool command typed into the page's terminal, with its output so far, or `None` if there
     /// is none.
-    pub fn typed(&self) -> Option<TerminalCommand> {
+    pub(crate) fn typed(&self) -> Option<TerminalCommand> {
         match self {
             Self::Sim(sim) => sim.typed(),
             Self::Live(live) => live.typed(),
@@ -266,13 +266,13 @@ impl Backend {
 
     /// Advances the simulation towards the time `to`. The work per call is limited, so it may stop earlier. Has no
     /// effect on a real cluster, which runs in real time.
-    pub fn run_until(&mut self, to: Time) {
+    pub(crate) fn run_until(&mut self, to: Time) {
         if let Self::Sim(sim) = self {
             sim.run_until(to);
         }
     }
 
-    pub fn seek(&mut self, to: Time) {
+    pub(crate) fn seek(&mut self, to: Time) {
         if let Self::Sim(sim) = self {
             sim.seek(to);
         }
@@ -281,14 +281,14 @@ impl Backend {
     /// Moves the simulation to the next or previous event, as `step` selects, and returns that event. `Step::Next` and
     /// `Step::Previous` skip routine events such as heartbeats unless `background` is set. Returns `None` if there is
     /// no such event, or on a real cluster.
-    pub fn step(&mut self, step: Step, background: bool) -> Option<Event> {
+    pub(crate) fn step(&mut self, step: Step, background: bool) -> Option<Event> {
         match self {
             Self::Sim(sim) => sim.step(step, background),
             Self::Live(_) => None,
         }
     }
 
-    pub fn branches(&self) -> Vec<Branch> {
+    pub(crate) fn branches(&self) -> Vec<Branch> {
         self.named_branches(&|_| None)
     }
 
@@ -302,7 +302,7 @@ impl Backend {
 
     /// Starts a rerun of the simulation with the same seed and one changed `setting`, such as `rf=2`. The original run
     /// is kept for comparison. Returns the time to which the caller should play the rerun, or fails on a real cluster.
-    pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
+    pub(crate) fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
             Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
@@ -311,7 +311,7 @@ impl Backend {
 
     /// Switches to a rerun with the same seed and user actions, but with the scenario `text`. Keeps the original run
     /// for comparison. Returns the time up to which to play the rerun, or fails on a real cluster.
-    pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
+    pub(crate) fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.rebuild(text),
             Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
@@ -320,7 +320,7 @@ impl Backend {
 
     /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` (replication factor 2).
     /// Returns the current, unchanged run encoded as in a share link, or the reason why it cannot be rerun.
-    pub fn can_vary(&self, setting: &str) -> Result<String, String> {
+    pub(crate) fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
             Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
@@ -329,7 +329,7 @@ impl Backend {
 
     /// Returns the number of actions performed in the simulation up to the playback position, excluding read-only
     /// terminal commands. Returns `None` for a real cluster.
-    pub fn action_count(&self) -> Option<usize> {
+    pub(crate) fn action_count(&self) -> Option<usize> {
         match self {
             Self::Sim(sim) => Some(sim.action_count()),
             Self::Live(_) => None,
@@ -338,7 +338,7 @@ impl Backend {
 
     /// If the page shows a rerun with changed settings, or a branch of one, returns the original run's (branch index in
     /// the timeline, number of user actions).
-    pub fn original(&self) -> Option<(usize, usize)> {
+    pub(crate) fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
             Self::Live(_) => None,
@@ -347,21 +347,21 @@ impl Backend {
 
     /// Advances the original run to `until`, to compare it with a rerun that has changed settings. Returns its cluster
     /// state and its new events, without routine ones such as heartbeats. Returns `None` if no rerun is being shown.
-    pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
+    pub(crate) fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         match self {
             Self::Sim(sim) => sim.play_original(until),
             Self::Live(_) => None,
         }
     }
 
-    pub fn fork(&mut self) -> Result<(), String> {
+    pub(crate) fn fork(&mut self) -> Result<(), String> {
         match self {
             Self::Sim(sim) => sim.fork(),
             Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
         }
     }
 
-    pub fn switch(&mut self, branch: usize) -> Result<(), String> {
+    pub(crate) fn switch(&mut self, branch: usize) -> Result<(), String> {
         match self {
             Self::Sim(sim) => sim.switch(branch),
             Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
@@ -370,7 +370,7 @@ impl Backend {
 
     /// Returns the differences between two alternative histories of the simulation. `left` and `right` are indices into
     /// the list that `branches` returns. Fails on a real cluster.
-    pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
+    pub(crate) fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
         match self {
             Self::Sim(sim) => sim.compare(left, right),
             Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
@@ -379,7 +379,7 @@ impl Backend {
 
     /// Returns the URL fragment of a share link, which reopens the simulation in its current state. Fails on a real
     /// cluster, or if the simulation exceeds the limits for a link.
-    pub fn share(&self) -> Result<String, String> {
+    pub(crate) fn share(&self) -> Result<String, String> {
         match self {
             Self::Sim(sim) => Ok(format!("s={}", sim.shareable_link()?)),
             Self::Live(live) => Err(live.unavailable_reason(Ability::Share).unwrap_or_default()),
@@ -388,7 +388,7 @@ impl Backend {
 
     /// Returns the text that a share link uses to reproduce this simulation. It encodes the scenario, the seed and the
     /// actions. Returns `None` for a real cluster.
-    pub fn session(&self) -> Option<String> {
+    pub(crate) fn session(&self) -> Option<String> {
         match self {
             Self::Sim(sim) => Some(sim.link()),
             Self::Live(_) => None,
@@ -397,19 +397,19 @@ impl Backend {
 
     /// Returns the simulation's scenario as text, with one line for each topic, client or other item. Returns `None`
     /// for a real cluster.
-    pub fn scenario(&self) -> Option<String> {
+    pub(crate) fn scenario(&self) -> Option<String> {
         self.world().map(|world| write(&world.scenario().lines()))
     }
 
     /// Returns the simulation's random seed, or `None` for a real cluster.
-    pub fn seed(&self) -> Option<u64> {
+    pub(crate) fn seed(&self) -> Option<u64> {
         match self {
             Self::Sim(sim) => Some(sim.seed()),
             Self::Live(_) => None,
         }
     }
 
-    pub fn live(&self) -> Option<LiveState> {
+    pub(crate) fn live(&self) -> Option<LiveState> {
         match self {
             Self::Sim(_) => None,
             Self::Live(live) => Some(live.state()),

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 /// The result of replaying, in the browser, the inputs that a real node recorded with `kafka-lab up --record`.
 #[derive(Serialize)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     pub node: i32,
     pub program: &'static str,
     /// The hash of the node's outputs and disk changes during the replay, as 16 hexadecimal digits. `kafka-lab replay`
@@ -21,7 +21,7 @@ pub struct Outcome {
 /// Replays in the browser the inputs that a real broker or controller recorded. `base64` is the encoded recording file.
 /// The result says whether the node behaved as it did when recorded. Returns an error if the file is not a recording or
 /// is corrupt.
-pub fn replay(base64: &str) -> Result<Outcome, String> {
+pub(crate) fn replay(base64: &str) -> Result<Outcome, String> {
     let window = web_sys::window().ok_or("there is no window")?;
     // `atob` returns one character per byte.
     let binary = window.atob(base64).map_err(|_| "this is not base64")?;

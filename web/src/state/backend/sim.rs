@@ -39,7 +39,7 @@ const OBSERVED_STEPS: usize = 2000;
 /// alternative history of the simulation, named after its first action.
 const MAX_ACTION_CHARS: usize = 60;
 
-pub struct Sim {
+pub(crate) struct Sim {
     timeline: Timeline,
     original: Option<Original>,
 
@@ -62,19 +62,19 @@ struct Original {
 
 impl Sim {
     /// Creates a simulation of the scenario `sandbox`, for a page that has no cluster of its own.
-    pub fn sandbox(seed: u64) -> Result<Self, String> {
+    pub(crate) fn sandbox(seed: u64) -> Result<Self, String> {
         Self::scenario("sandbox", seed)
     }
 
     /// Creates a simulation of the cluster that `text` describes, positioned at its start. `text` is a preset
     /// scenario's name or a full scenario definition, escaped as in a URL.
-    pub fn scenario(text: &str, seed: u64) -> Result<Self, String> {
+    pub(crate) fn scenario(text: &str, seed: u64) -> Result<Self, String> {
         let text = sim::unescape(text).map_err(|why| format!("its scenario {why}"))?;
         Self::open(&Session::new(&text, seed), OPENING_STEPS)
     }
 
     /// Opens a lesson's cluster at the lesson's start time.
-    pub fn lesson(lesson: &Lesson, seed: u64) -> Result<Self, String> {
+    pub(crate) fn lesson(lesson: &Lesson, seed: u64) -> Result<Self, String> {
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
@@ -82,7 +82,7 @@ impl Sim {
     /// its saved position, and the cluster's state when the lesson began.
     ///
     /// Returns `None` if the link is invalid or the lesson has changed since the save.
-    pub fn resume(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
+    pub(crate) fn resume(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
         if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
             return None;
@@ -100,7 +100,7 @@ impl Sim {
 
     /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position.
     /// Fails if that takes too many simulator steps.
-    pub fn session(session: &Session) -> Result<Self, String> {
+    pub(crate) fn session(session: &Session) -> Result<Self, String> {
         let sim = Self::open(session, MAX_REPLAY_STEPS)?;
         match sim.unreached {
             None => Ok(sim),
@@ -129,7 +129,7 @@ impl Sim {
 
     /// Returns the saved playback position if opening the session ran out of steps before getting there. The caller
     /// should then play on to that time.
-    pub fn unreached(&self) -> Option<Time> {
+    pub(crate) fn unreached(&self) -> Option<Time> {
         self.unreached
     }
 
@@ -137,7 +137,7 @@ impl Sim {
     /// that the run had reached, and then returns to the current position.
     ///
     /// Runs at most `OPENING_STEPS` steps, and does nothing while the saved position is still being replayed.
-    pub fn restore_head(&mut self, head: Time) {
+    pub(crate) fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
             self.timeline.play(head, OPENING_STEPS);
@@ -148,7 +148,7 @@ impl Sim {
     /// Generates a quiz question from `template`, and computes its answer on a copy of the simulation. `facts` holds
     /// the lesson's variables, `before` is the cluster history observed so far, and `seed` determines the question's
     /// random choices.
-    pub fn ask(
+    pub(crate) fn ask(
         &self,
         lesson: &Lesson,
         template: &Template,
@@ -159,13 +159,13 @@ impl Sim {
         quiz::ask(lesson, template, facts, before, self.timeline.world(), seed)
     }
 
-    pub fn world(&self) -> &World {
+    pub(crate) fn world(&self) -> &World {
         self.timeline.world()
     }
 
     /// Opens the simulation that a share link encodes. If the link ends in `&if=SETTING`, shows a rerun with that
     /// setting changed, and keeps the original run for comparison.
-    pub fn from_link(link: &str) -> Result<Self, String> {
+    pub(crate) fn from_link(link: &str) -> Result<Self, String> {
         let (link, setting) = link.split_once("&if=").map_or((link, None), |(link, setting)| (link, Some(setting)));
         let session = Session::from_link(link).map_err(|error| error.to_string())?;
         let Some(setting) = setting else { return Self::open(&session, OPENING_STEPS) };
@@ -175,23 +175,23 @@ impl Sim {
         Ok(sim)
     }
 
-    pub fn link(&self) -> String {
+    pub(crate) fn link(&self) -> String {
         self.timeline.session().to_link()
     }
 
     /// Returns the simulation's scenario, seed and actions, encoded for a share link. Fails if the link could not be
     /// opened again, for example because it exceeds a limit.
-    pub fn shareable_link(&self) -> Result<String, String> {
+    pub(crate) fn shareable_link(&self) -> Result<String, String> {
         let link = self.link();
         Session::from_link(&link).map_err(|error| format!("This session cannot be shared: {error}."))?;
         Ok(link)
     }
 
-    pub fn seed(&self) -> u64 {
+    pub(crate) fn seed(&self) -> u64 {
         self.timeline.world().seed()
     }
 
-    pub fn view(&self) -> ClusterView {
+    pub(crate) fn view(&self) -> ClusterView {
         self.timeline.world().view()
     }
 
@@ -204,23 +204,23 @@ impl Sim {
         })
     }
 
-    pub fn now(&self) -> Time {
+    pub(crate) fn now(&self) -> Time {
         self.timeline.now()
     }
 
-    pub fn opens_at(&self) -> Time {
+    pub(crate) fn opens_at(&self) -> Time {
         self.timeline.world().scenario().opens_at
     }
 
-    pub fn head(&self) -> Time {
+    pub(crate) fn head(&self) -> Time {
         self.timeline.head()
     }
 
-    pub fn event_count(&self) -> usize {
+    pub(crate) fn event_count(&self) -> usize {
         self.timeline.world().events().len()
     }
 
-    pub fn events_since(&self, index: usize) -> Vec<Event> {
+    pub(crate) fn events_since(&self, index: usize) -> Vec<Event> {
         self.timeline.world().events_since(index).cloned().collect()
     }
 
@@ -239,31 +239,31 @@ impl Sim {
         }
     }
 
-    pub fn event(&self, id: EventId) -> Option<Event> {
+    pub(crate) fn event(&self, id: EventId) -> Option<Event> {
         self.timeline.world().event(id).cloned()
     }
 
-    pub fn frame(&self, id: EventId) -> Option<Bytes> {
+    pub(crate) fn frame(&self, id: EventId) -> Option<Bytes> {
         self.timeline.frame(id).map(|(_, bytes)| bytes)
     }
 
-    pub fn act(&mut self, action: &Action) -> Result<(), String> {
+    pub(crate) fn act(&mut self, action: &Action) -> Result<(), String> {
         self.timeline.act(action)
     }
 
-    pub fn typed(&self) -> Option<TerminalCommand> {
+    pub(crate) fn typed(&self) -> Option<TerminalCommand> {
         self.timeline.world().typed()
     }
 
-    pub fn run_until(&mut self, to: Time) {
+    pub(crate) fn run_until(&mut self, to: Time) {
         self.timeline.play(to, MAX_STEPS_PER_CALL);
     }
 
-    pub fn seek(&mut self, to: Time) {
+    pub(crate) fn seek(&mut self, to: Time) {
         self.timeline.seek(to);
     }
 
-    pub fn step(&mut self, step: Step, background: bool) -> Option<Event> {
+    pub(crate) fn step(&mut self, step: Step, background: bool) -> Option<Event> {
         let matches: fn(&Event) -> bool = if background { |_| true } else { sim::visible };
         match step {
             Step::Next => self.timeline.next_event(matches, LOOK_AHEAD_MS),
@@ -273,7 +273,7 @@ impl Sim {
         }
     }
 
-    pub fn branches(&self, label: &dyn Fn(&Action) -> Option<String>) -> Vec<Branch> {
+    pub(crate) fn branches(&self, label: &dyn Fn(&Action) -> Option<String>) -> Vec<Branch> {
         let current = self.timeline.current_branch();
         let name = |i: usize, b: &sim::timeline::Branch| match b.parent {
             None => "first run".to_string(),
@@ -311,35 +311,35 @@ impl Sim {
         settings
     }
 
-    pub fn compare(&self, left: usize, right: usize) -> Result<sim::compare::Comparison, String> {
+    pub(crate) fn compare(&self, left: usize, right: usize) -> Result<sim::compare::Comparison, String> {
         sim::compare::compare(&self.timeline, left, right)
     }
 
-    pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
+    pub(crate) fn vary(&mut self, setting: &str) -> Result<Time, String> {
         self.timeline.vary_from_start(setting)
     }
 
-    pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
+    pub(crate) fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         self.timeline.rebuild_from_start(text)
     }
 
-    pub fn can_vary(&self, setting: &str) -> Result<String, String> {
+    pub(crate) fn can_vary(&self, setting: &str) -> Result<String, String> {
         let session = self.timeline.session();
         sim::WhatIf::new(&session, setting)?;
         Ok(session.to_link())
     }
 
-    pub fn action_count(&self) -> usize {
+    pub(crate) fn action_count(&self) -> usize {
         let looks =
             |action: &Action| is_recorded(action) || matches!(action, Action::Type { line } if is_inspection(line));
         self.timeline.world().actions().iter().filter(|(_, action)| !looks(action)).count()
     }
 
-    pub fn original(&self) -> Option<(usize, usize)> {
+    pub(crate) fn original(&self) -> Option<(usize, usize)> {
         self.timeline.original().map(|branch| (branch, self.timeline.branches()[branch].actions.len()))
     }
 
-    pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
+    pub(crate) fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         let run = self.original()?;
         if self.original.as_ref().is_none_or(|original| original.run != run) {
             let mut timeline = self.timeline.clone();
@@ -354,12 +354,12 @@ impl Sim {
         Some((timeline.world().view(), events))
     }
 
-    pub fn fork(&mut self) -> Result<(), String> {
+    pub(crate) fn fork(&mut self) -> Result<(), String> {
         self.timeline.fork();
         Ok(())
     }
 
-    pub fn switch(&mut self, branch: usize) -> Result<(), String> {
+    pub(crate) fn switch(&mut self, branch: usize) -> Result<(), String> {
         let at = self.timeline.branches().get(branch).map_or(Time::ZERO, |b| b.head);
         self.timeline.switch(branch, at)
     }
@@ -374,7 +374,7 @@ fn is_recorded(action: &Action) -> bool {
 impl Sim {
     /// Returns a simulation of `scenario` in which the console commands in `lines` have been run, each followed by one
     /// second of simulated time. For tests; panics on any error.
-    pub fn after(scenario: &str, lines: &[&str]) -> Self {
+    pub(crate) fn after(scenario: &str, lines: &[&str]) -> Self {
         let mut sim = Self::scenario(scenario, 1).expect("a scenario");
         for line in lines {
             crate::state::words::parse(line, &sim.view()).and_then(|action| sim.act(&action)).expect(line);

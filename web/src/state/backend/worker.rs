@@ -25,7 +25,7 @@ pub(crate) enum Job {
 /// The comparison of a setting: simulate `session` twice for each of `seeds`, once unchanged and once with the scenario
 /// `setting` applied.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Task {
+pub(crate) struct Task {
     /// The scenario and actions to simulate, encoded as in a share link.
     pub session: String,
     pub setting: String,
@@ -33,11 +33,11 @@ pub struct Task {
 }
 
 /// A seed and the outcomes of its two simulations: first unchanged, then with the setting under comparison.
-pub type SeedResult = (u64, [Outcome; 2]);
+pub(crate) type SeedResult = (u64, [Outcome; 2]);
 
 /// Installs the worker's message handler if this code runs in a web worker. Returns `true` in a worker, and `false` on
 /// the page.
-pub fn work() -> bool {
+pub(crate) fn work() -> bool {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return false };
     let tell = scope.clone();
     EventListener::new(&scope, "message", move |event| {
@@ -75,7 +75,7 @@ fn message<T: DeserializeOwned>(event: &web_sys::Event) -> Option<T> {
 
 /// A handle to a web worker that runs one [`Job`]. Dropping it
 /// terminates the worker immediately.
-pub struct RunningWorker {
+pub(crate) struct RunningWorker {
     worker: Worker,
     _listeners: [EventListener; 2],
 }

@@ -26,7 +26,7 @@ const VERDICT_MS: u32 = 100;
 
 /// The question on screen and the learner's answer so far.
 #[derive(Clone, PartialEq)]
-pub struct ActiveQuestion {
+pub(crate) struct ActiveQuestion {
     /// The name of the template or step from which the question was computed.
     pub name: String,
     /// The question, or the reason why it cannot be asked now.
@@ -128,7 +128,7 @@ impl ActiveQuestion {
         self.question.as_ref().ok()?.options.get(*self.draft.chosen.first()?)
     }
 
-    pub fn is_right(&self) -> bool {
+    pub(crate) fn is_right(&self) -> bool {
         let Ok(question) = &self.question else { return false };
         self.draft.reply(question.kind).is_some_and(|reply| question.is_right(&reply))
     }

@@ -17,13 +17,13 @@ pub(super) struct Autosave {
 }
 
 impl Autosave {
-    pub fn new(address: &str, session: String) -> Self {
+    pub(crate) fn new(address: &str, session: String) -> Self {
         Self { address: address.into(), session, checked_at: Time::ZERO }
     }
 
     /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. During playback, saves
     /// at most once per `INTERVAL_MS`. Does nothing outside the Sandbox, for example in a lesson.
-    pub fn save(&mut self, ctx: &Ctx, backend: &Backend, playback: &Playback, is_sandbox: bool) {
+    pub(crate) fn save(&mut self, ctx: &Ctx, backend: &Backend, playback: &Playback, is_sandbox: bool) {
         let now = backend.now();
         if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {
             return;

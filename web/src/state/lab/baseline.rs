@@ -18,7 +18,7 @@ const STRETCH_US: u64 = 1_000_000;
 
 /// The original run, after the user has rerun the simulation with a changed setting. The charts and the timeline draw
 /// it behind the rerun for comparison.
-pub struct Baseline {
+pub(crate) struct Baseline {
     /// The baseline run's branch of the timeline, as (branch index, number of actions on it). If either changes, this
     /// cached `Baseline` is discarded.
     run: (usize, usize),
@@ -38,7 +38,7 @@ impl PartialEq for Baseline {
 impl Baseline {
     /// Returns the original run's events, oldest first, for comparison with the rerun on screen. They extend slightly
     /// past the current time, and omit background events such as heartbeats.
-    pub fn events(&self) -> Ref<'_, Vec<Event>> {
+    pub(crate) fn events(&self) -> Ref<'_, Vec<Event>> {
         self.events.borrow()
     }
 }
@@ -51,7 +51,7 @@ pub(super) struct BaselineCache(Option<Rc<Baseline>>);
 impl BaselineCache {
     /// Returns the original run, for comparison with a rerun that changes one setting, or `None` if no rerun is shown.
     /// Unless `is_fast_forwarding` is true, the original is first simulated to just past the current time.
-    pub fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
+    pub(crate) fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
         let now = backend.now();
         let run = backend.original()?;
         let known = self.0.take().filter(|baseline| baseline.run == run);

@@ -23,13 +23,13 @@ impl Lab {
 
     /// Runs `line` as a Kafka CLI tool command, or sends it as input to the running tool. Simulated time advances until
     /// the tool finishes, even if playback was paused.
-    pub fn type_line(&self, line: &str) -> Result<(), String> {
+    pub(crate) fn type_line(&self, line: &str) -> Result<(), String> {
         self.act(&Action::Type { line: line.into() })?;
         self.change(|state| state.playback.wait_for_tool(&mut state.backend));
         Ok(())
     }
 
-    pub fn play(&self, playing: bool) {
+    pub(crate) fn play(&self, playing: bool) {
         if let Some(why) = self.no_rewind() {
             return self.notify_error(why);
         }
@@ -43,11 +43,11 @@ impl Lab {
         });
     }
 
-    pub fn toggle(&self) {
+    pub(crate) fn toggle(&self) {
         self.play(!self.read(|state| state.playback.is_playing()));
     }
 
-    pub fn seek(&self, to: Time) {
+    pub(crate) fn seek(&self, to: Time) {
         if let Some(why) = self.no_rewind() {
             return self.notify_error(why);
         }
@@ -57,7 +57,7 @@ impl Lab {
         });
     }
 
-    pub fn step(&self, step: Step) {
+    pub(crate) fn step(&self, step: Step) {
         if let Some(why) = self.no_rewind() {
             return self.notify_error(why);
         }
@@ -73,24 +73,24 @@ impl Lab {
         }
     }
 
-    pub fn set_speed(&self, speed: f64) {
+    pub(crate) fn set_speed(&self, speed: f64) {
         self.change(|state| state.playback.set_speed(speed));
     }
 
     /// Changes the playback speed to the next faster preset if `by` is 1, or the next slower one if it is -1.
-    pub fn shift_speed(&self, by: isize) {
+    pub(crate) fn shift_speed(&self, by: isize) {
         self.change(|state| state.playback.shift_speed(by));
     }
 
-    pub fn set_background(&self, background: bool) {
+    pub(crate) fn set_background(&self, background: bool) {
         self.change(|state| state.timeline.set_background(background));
     }
 
-    pub fn fork(&self) {
+    pub(crate) fn fork(&self) {
         self.try_change(|state| state.backend.fork().map(|_| state.timeline.invalidate()));
     }
 
-    pub fn switch(&self, branch: usize) {
+    pub(crate) fn switch(&self, branch: usize) {
         self.try_change(|state| {
             state.playback.pause();
             state.timeline.note_other_run();
@@ -101,7 +101,7 @@ impl Lab {
     /// Starts fast-forwarding the simulation as the console command `line` specifies: `until EXPRESSION`, or a duration
     /// such as `wait 5s`. Playback pauses at that target. Returns an error if the command is invalid, the simulation
     /// has halted or the cluster is live.
-    pub fn run_on(&self, line: &str) -> Result<(), String> {
+    pub(crate) fn run_on(&self, line: &str) -> Result<(), String> {
         if self.is_live() {
             return Err("a real cluster runs in real time, so the page cannot advance its clock".into());
         }
@@ -128,20 +128,20 @@ impl Lab {
 
     /// Reruns the simulation up to the current time with the same seed and one changed setting, and shows the new run.
     /// `setting` has the form `KEY=VALUE`, such as `min.insync.replicas=1`.
-    pub fn vary(&self, setting: &str) -> Result<(), String> {
+    pub(crate) fn vary(&self, setting: &str) -> Result<(), String> {
         check_setting(setting)?;
         self.run_beside(|backend| backend.vary(setting))
     }
 
     /// Reruns the user's actions on a differently configured cluster, and shows the new run. `text` is the scenario
     /// that defines that cluster. Returns an error if the rerun cannot start.
-    pub fn rebuild(&self, text: &str) -> Result<(), String> {
+    pub(crate) fn rebuild(&self, text: &str) -> Result<(), String> {
         self.run_beside(|backend| backend.rebuild(text))
     }
 
     /// Returns the name of the simulation run on screen, as shown in the menu of runs. The name of a rerun lists the
     /// settings that differ from the first run.
-    pub fn shown_run(&self) -> String {
+    pub(crate) fn shown_run(&self) -> String {
         let branches = self.0.state.borrow().backend.branches();
         branches.into_iter().find(|branch| branch.current).map(|branch| branch.name).unwrap_or_default()
     }
@@ -160,7 +160,7 @@ impl Lab {
 
     /// Checks whether the simulation can be rerun with a changed `setting`, given as `KEY=VALUE`. Returns the original
     /// run, encoded as in a share link, or the reason why it cannot be rerun.
-    pub fn can_vary(&self, setting: &str) -> Result<String, String> {
+    pub(crate) fn can_vary(&self, setting: &str) -> Result<String, String> {
         check_setting(setting)?;
         self.0.state.borrow().backend.can_vary(setting)
     }
@@ -168,7 +168,7 @@ impl Lab {
     // Lesson steps.
 
     /// Returns the current lesson, if there is one.
-    pub fn lesson(&self) -> Option<Rc<Lesson>> {
+    pub(crate) fn lesson(&self) -> Option<Rc<Lesson>> {
         self.read(|state| state.course.as_ref().map(|course| course.lesson().clone()))
     }
 
@@ -183,7 +183,7 @@ impl Lab {
         self.change(|state| state.course.as_mut().map(change));
     }
 
-    pub fn go_to_step(&self, step: usize) {
+    pub(crate) fn go_to_step(&self, step: usize) {
         // Actions on a demonstration branch do not count.
         self.back_to_my_run();
         self.try_change(|state| {
@@ -312,7 +312,7 @@ impl Lab {
 
     /// Pauses the simulation and shows the lesson's quiz question whose name is in `quiz`. Its answer is computed from
     /// the cluster's current state.
-    pub fn ask(&self, quiz: &str) {
+    pub(crate) fn ask(&self, quiz: &str) {
         // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
         self.back_to_my_run();
         self.change(|state| {
@@ -339,7 +339,7 @@ impl Lab {
 
     /// Returns to the learner's own run from a "Show me" demonstration, or from a run that the lesson's summary
     /// compares. Does nothing at other times.
-    pub fn back_to_my_run(&self) {
+    pub(crate) fn back_to_my_run(&self) {
         self.stop_watching();
         let back = self.0.state.borrow_mut().course.as_mut().and_then(OpenLesson::end_demonstration);
         if let Some((branch, at)) = back {

@@ -36,7 +36,7 @@ use crate::state::{
 };
 
 /// A lesson and the learner's progress in it. Its steps are run in `steps.rs`, and its questions in `question.rs`.
-pub struct OpenLesson {
+pub(crate) struct OpenLesson {
     pub(super) ctx: Ctx,
     pub(super) lesson: Rc<Lesson>,
     pub(super) progress: Progress,
@@ -84,7 +84,7 @@ pub(crate) struct AlertTest {
 /// The state of the current lesson as the page renders it: the title, the current step, the goals and the quiz
 /// question.
 #[derive(Clone, PartialEq)]
-pub struct OpenLessonView {
+pub(crate) struct OpenLessonView {
     pub title: String,
     pub name: String,
     pub is_incident: bool,
@@ -115,7 +115,7 @@ pub struct OpenLessonView {
 }
 
 impl OpenLesson {
-    pub fn new(ctx: &Ctx, lesson: Lesson, backend: &Backend) -> Self {
+    pub(crate) fn new(ctx: &Ctx, lesson: Lesson, backend: &Backend) -> Self {
         let start =
             SavedPosition { step_name: lesson.steps.first().map(|step| step.name.clone()), ..SavedPosition::default() };
         Self::resume(ctx, lesson, backend, backend.view(), start)
@@ -123,7 +123,13 @@ impl OpenLesson {
 
     /// Resumes `lesson` where the learner left off. `left` is the saved position, `backend` is the cluster at that
     /// position, and `begin` is the cluster's state at the start of the lesson.
-    pub fn resume(ctx: &Ctx, lesson: Lesson, backend: &Backend, begin: ClusterView, left: SavedPosition) -> Self {
+    pub(crate) fn resume(
+        ctx: &Ctx,
+        lesson: Lesson,
+        backend: &Backend,
+        begin: ClusterView,
+        left: SavedPosition,
+    ) -> Self {
         let progress = Progress::begin(&lesson, &begin);
         let mut course = Self::about(ctx, Rc::new(lesson), progress, begin, backend);
         course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
@@ -263,7 +269,7 @@ impl OpenLesson {
 
     /// Creates a `OpenLesson` that asks a single question, `item`, from `lesson`, and saves no progress. Used for job
     /// interview practice.
-    pub fn asking(
+    pub(crate) fn asking(
         ctx: &Ctx,
         lesson: Rc<Lesson>,
         progress: Progress,
@@ -303,17 +309,17 @@ impl OpenLesson {
         true
     }
 
-    pub fn lesson(&self) -> &Rc<Lesson> {
+    pub(crate) fn lesson(&self) -> &Rc<Lesson> {
         &self.lesson
     }
 
     /// Returns the values of the lesson's variables, and the cluster history observed during the lesson. The console
     /// needs both to evaluate the condition that an `until` command waits for.
-    pub fn goal_context(&self) -> (Variables, Evidence) {
+    pub(crate) fn goal_context(&self) -> (Variables, Evidence) {
         (self.progress.variables(&self.lesson), self.progress.evidence.clone())
     }
 
-    pub fn go_to_step(&mut self, backend: &mut Backend, step: usize) -> Result<(), String> {
+    pub(crate) fn go_to_step(&mut self, backend: &mut Backend, step: usize) -> Result<(), String> {
         self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
         if self.steps.open(self.progress.step, backend.now()) {
             self.moves.reset_review();
@@ -333,13 +339,13 @@ impl OpenLesson {
 
     /// Counts one press of the "previous event" or "next event" button. A lesson goal can require the learner to use
     /// these buttons.
-    pub fn note_event_step(&mut self) {
+    pub(crate) fn note_event_step(&mut self) {
         self.progress.evidence.learner.stepped += 1;
     }
 
     /// Ends the "Show me" playback of a quiz answer. Returns the (branch index, simulated time) at which the learner's
     /// own run resumes, or `None` if no answer was playing.
-    pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
+    pub(crate) fn end_demonstration(&mut self) -> Option<(usize, Time)> {
         if let Some(active) = self.active.as_mut().filter(|active| !active.is_open()) {
             active.watch = None;
             active.phase = Phase::Judged;
@@ -376,7 +382,7 @@ impl OpenLesson {
 
     /// Updates the lesson's progress from the cluster's events since the last call, and checks that the question on
     /// screen still applies. `playing` is whether playback is running.
-    pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
+    pub(crate) fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
         self.follow_demonstration(view);
         if self.back_to.is_some() {
             return self.observe_demonstration(backend, view);
@@ -444,7 +450,7 @@ impl OpenLesson {
         self.progress.evidence.learner.answers.get(&key).is_some_and(|(_, is_right)| !is_right)
     }
 
-    pub fn view(&self, backend: &Backend) -> OpenLessonView {
+    pub(crate) fn view(&self, backend: &Backend) -> OpenLessonView {
         let (lesson, progress) = (&self.lesson, &self.progress);
         let variables = progress.variables(lesson);
         OpenLessonView {
@@ -486,13 +492,13 @@ impl OpenLesson {
 pub(super) struct PendingLesson(Option<Lesson>);
 
 impl PendingLesson {
-    pub fn new(lesson: Option<Lesson>) -> Self {
+    pub(crate) fn new(lesson: Option<Lesson>) -> Self {
         Self(lesson)
     }
 
     /// Starts and returns the pending lesson if the live cluster has the topics and clients that the lesson needs.
     /// Returns `None` if the cluster is not ready or no lesson is pending, and an error if the lesson's setup failed.
-    pub fn try_begin(&mut self, ctx: &Ctx, backend: &Backend) -> Result<Option<OpenLesson>, String> {
+    pub(crate) fn try_begin(&mut self, ctx: &Ctx, backend: &Backend) -> Result<Option<OpenLesson>, String> {
         let Backend::Live(live) = backend else { return Ok(None) };
         let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };
         let Some(lesson) = self.0.take() else { return Ok(None) };

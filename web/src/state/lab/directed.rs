@@ -337,7 +337,7 @@ impl Lab {
     }
 
     /// Plays the outcome of the question on screen.
-    pub fn show_me(&self) {
+    pub(crate) fn show_me(&self) {
         self.try_change(|state| match state.course.as_ref().is_some_and(OpenLesson::has_question_run) {
             true => state.change_step_run(OpenLesson::show_question),
             false => state.demonstrate(),

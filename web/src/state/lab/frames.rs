@@ -43,7 +43,7 @@ impl Redraws {
 
 impl Lab {
     /// Advances playback by one animation frame. `elapsed_ms` is the wall-clock time since the previous frame.
-    pub fn tick(&self, elapsed_ms: f64) {
+    pub(crate) fn tick(&self, elapsed_ms: f64) {
         // An animation frame that was requested before a pause can fire after it.
         if !self.is_live() && !self.read(|state| state.playback.is_playing()) {
             return;

@@ -19,7 +19,7 @@ const SLOW_MS: u64 = 700;
 const TRAFFIC_MS: u64 = 5000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub(crate) enum Fault {
     StandsStill,
     NoControllers,
     NoBrokers,
@@ -27,9 +27,9 @@ pub enum Fault {
 }
 
 impl Fault {
-    pub const ALL: [Self; 4] = [Self::StandsStill, Self::NoControllers, Self::NoBrokers, Self::SlowNetwork];
+    pub(crate) const ALL: [Self; 4] = [Self::StandsStill, Self::NoControllers, Self::NoBrokers, Self::SlowNetwork];
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::StandsStill => "is unresponsive: its process is paused",
             Self::NoControllers => "cannot reach the controllers",

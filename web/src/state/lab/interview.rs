@@ -28,7 +28,7 @@ use crate::state::{
 };
 
 #[derive(Default)]
-pub struct Interview {
+pub(crate) struct Interview {
     attempt: InterviewAttempt,
     /// Whether this practice job interview is saved in the browser's storage. False if the learner opened just one
     /// question by its URL.
@@ -49,7 +49,7 @@ pub struct Interview {
 
 /// The state that the interview page renders.
 #[derive(Clone, PartialEq)]
-pub struct InterviewView {
+pub(crate) struct InterviewView {
     pub place: InterviewScreen,
     pub attempt: InterviewAttempt,
     pub is_kept: bool,
@@ -64,7 +64,7 @@ pub struct InterviewView {
 
 /// The diagram of a lesson step.
 #[derive(Clone, PartialEq)]
-pub struct StepScene {
+pub(crate) struct StepScene {
     pub scene: Scene,
     pub partition: Option<TopicPartition>,
     pub highlights: Vec<Part>,
@@ -73,7 +73,7 @@ pub struct StepScene {
 }
 
 #[derive(Clone, PartialEq)]
-pub enum InterviewScreen {
+pub(crate) enum InterviewScreen {
     Choosing,
     /// An open-ended question, which the learner scores against a model answer. The string is the question's ID in the
     /// question bank, `asked.md`.
@@ -102,7 +102,7 @@ pub enum InterviewScreen {
 impl Interview {
     /// Restores the learner's practice job interview, unfinished or finished, from the browser's storage. If none is
     /// stored, returns the initial state, which shows the form for setting one up.
-    pub fn load(ctx: &Ctx) -> Self {
+    pub(crate) fn load(ctx: &Ctx) -> Self {
         let Some(mut attempt) = ctx.saved().attempt else { return Self::default() };
         attempt.upgrade();
         attempt.renew_merged_rounds();
@@ -117,7 +117,7 @@ impl Interview {
 
     /// Creates a practice job interview with just one quiz question and its follow-up, if it has one. `path` names the
     /// question as `LESSON/NAME`.
-    pub fn of_question(path: &str) -> Result<Self, String> {
+    pub(crate) fn of_question(path: &str) -> Result<Self, String> {
         let Some((lesson, quiz)) = path.split_once('/') else { return Self::test_of(path) };
         let lesson = lab_lessons::course::library::lesson(lesson)?;
         let names = || lesson.quizzes.iter().map(|template| template.name.as_str()).collect::<Vec<_>>().join(", ");
@@ -160,7 +160,7 @@ impl Interview {
     /// Saves the practice interview and prepares its current question. Returns the simulated cluster that the question
     /// is about, and the lesson state that holds the question. Returns `None` for an open-ended question other than a
     /// follow-up, after the last question, or on failure.
-    pub fn open_turn(&mut self, ctx: &Ctx) -> Option<(Backend, OpenLesson)> {
+    pub(crate) fn open_turn(&mut self, ctx: &Ctx) -> Option<(Backend, OpenLesson)> {
         self.error = None;
         self.offered = self.cluster_question();
         self.save(ctx);
@@ -225,7 +225,7 @@ impl Interview {
     /// `course` is the state of the lesson that the current question comes from, if any.
     ///
     /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
-    pub fn advance(&mut self, ctx: &Ctx, course: Option<&OpenLesson>, wants_follow_up: bool) {
+    pub(crate) fn advance(&mut self, ctx: &Ctx, course: Option<&OpenLesson>, wants_follow_up: bool) {
         if self.attempt.holds_model_answer() {
             self.attempt.cluster_question = None;
             let given = std::mem::take(&mut self.attempt.held_answer);
@@ -249,7 +249,7 @@ impl Interview {
     }
 
     /// Ends the interview early and goes to its result page. The remaining questions are not counted.
-    pub fn end(&mut self, ctx: &Ctx) {
+    pub(crate) fn end(&mut self, ctx: &Ctx) {
         self.schedule_review(ctx);
         if self.attempt.holds_model_answer() {
             // The report keeps the learner's text. They could not tick its points, so it does not count for its topic.
@@ -262,7 +262,7 @@ impl Interview {
 
     /// Records `given` as the learner's answer to the current open-ended question, which reveals the model answer.
     /// A question about the cluster comes first, because the model answer would give it away.
-    pub fn reveal_model_answer(&mut self, given: String) {
+    pub(crate) fn reveal_model_answer(&mut self, given: String) {
         if let Some(item) = self.offered.take() {
             self.attempt.cluster_question = Some(item);
             self.attempt.held_answer = given;
@@ -271,7 +271,7 @@ impl Interview {
         }
     }
 
-    pub fn toggle_key_point(&mut self, index: usize) {
+    pub(crate) fn toggle_key_point(&mut self, index: usize) {
         let Some(mut outcome) = self.attempt.outcome().cloned() else { return };
         if let Some((_, is_covered)) = outcome.points.get_mut(index) {
             *is_covered = !*is_covered;
@@ -279,23 +279,23 @@ impl Interview {
         self.attempt.record(outcome);
     }
 
-    pub fn toggle_clock(&mut self, now_ms: f64) {
+    pub(crate) fn toggle_clock(&mut self, now_ms: f64) {
         self.attempt.clock = self.attempt.clock.map(|clock| clock.toggled(now_ms));
     }
 
     /// Switches the interview practice page between the form that sets up a new interview (if `is_shown` is set) and
     /// the previous interview's result.
-    pub fn show_setup(&mut self, is_shown: bool) {
+    pub(crate) fn show_setup(&mut self, is_shown: bool) {
         (self.is_choosing, self.error) = (is_shown, None);
     }
 
-    pub fn save(&self, ctx: &Ctx) {
+    pub(crate) fn save(&self, ctx: &Ctx) {
         if self.is_kept {
             ctx.save(Update::Interview(Box::new(self.attempt.clone())));
         }
     }
 
-    pub fn view(&self, course: Option<&OpenLesson>) -> InterviewView {
+    pub(crate) fn view(&self, course: Option<&OpenLesson>) -> InterviewView {
         let place = match self.attempt.turn() {
             _ if self.is_choosing || self.attempt.rounds.is_empty() => InterviewScreen::Choosing,
             Some(Turn::Open { open }) if self.attempt.cluster_question.is_none() => InterviewScreen::Open(open.clone()),
@@ -334,7 +334,7 @@ impl Interview {
 
     /// Records the learner's answer to the current simulation-based question. `given` is the answer's text, and `right`
     /// is whether it is correct. Returns the entry for the review.
-    pub fn answered(&mut self, ctx: &Ctx, course: &OpenLesson, given: String, right: bool) -> Option<Answer> {
+    pub(crate) fn answered(&mut self, ctx: &Ctx, course: &OpenLesson, given: String, right: bool) -> Option<Answer> {
         let item = self.attempt.item()?.clone();
         let outcome = computed_outcome(&self.attempt, course)?;
         let mut answer = Answer {

@@ -25,35 +25,35 @@ pub(super) struct Listeners {
 }
 
 impl Listeners {
-    pub fn connect(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {
+    pub(crate) fn connect(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {
         *self.publish.borrow_mut() = publish;
         *self.notify.borrow_mut() = notify;
         self.is_connected.set(true);
     }
 
-    pub fn is_connected(&self) -> bool {
+    pub(crate) fn is_connected(&self) -> bool {
         self.is_connected.get()
     }
 
-    pub fn publish(&self, snapshot: Rc<Snapshot>) {
+    pub(crate) fn publish(&self, snapshot: Rc<Snapshot>) {
         let publish = self.publish.borrow().clone();
         publish.emit(snapshot);
     }
 
-    pub fn notify(&self, notification: Notification) {
+    pub(crate) fn notify(&self, notification: Notification) {
         let notify = self.notify.borrow().clone();
         notify.emit(notification);
     }
 
     /// Returns `halt`, the message that the simulation has halted, unless it was already halted at the previous call.
     /// This way the user is told only once.
-    pub fn new_halt(&self, halt: Option<String>) -> Option<String> {
+    pub(crate) fn new_halt(&self, halt: Option<String>) -> Option<String> {
         let was_halted = self.was_halted.replace(halt.is_some());
         halt.filter(|_| !was_halted)
     }
 
     /// Makes the next call to `new_halt` report a halted simulation again, even if the user has already been told.
-    pub fn reset_halt(&self) {
+    pub(crate) fn reset_halt(&self) {
         self.was_halted.set(false);
     }
 }

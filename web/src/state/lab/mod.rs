@@ -53,7 +53,7 @@ use lab_runtime::{
 };
 use yew::Callback;
 
-pub use self::{
+pub(crate) use self::{
     asking::ActiveQuestion,
     baseline::Baseline,
     course::OpenLessonView,
@@ -337,7 +337,7 @@ impl State {
 
 /// A notification for the user.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Notification {
+pub(crate) struct Notification {
     pub text: String,
     /// Whether the notification reports a rejected action or an error, rather than information.
     pub is_problem: bool,
@@ -365,7 +365,7 @@ struct Inner {
 }
 
 #[derive(Clone)]
-pub struct Lab(Rc<Inner>);
+pub(crate) struct Lab(Rc<Inner>);
 
 impl PartialEq for Lab {
     fn eq(&self, other: &Self) -> bool {
@@ -384,18 +384,18 @@ impl Lab {
         }))
     }
 
-    pub fn listen(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {
+    pub(crate) fn listen(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {
         self.0.listeners.connect(publish, notify);
         self.report_problems();
     }
 
     /// Shows an error notification.
-    pub fn notify_error(&self, text: impl Into<String>) {
+    pub(crate) fn notify_error(&self, text: impl Into<String>) {
         self.0.listeners.notify(Notification::problem(text));
     }
 
     /// Shows an informational notification.
-    pub fn notify(&self, text: impl Into<String>) {
+    pub(crate) fn notify(&self, text: impl Into<String>) {
         self.0.listeners.notify(Notification::plain(text));
     }
 
@@ -408,7 +408,7 @@ impl Lab {
         }
     }
 
-    pub fn snapshot(&self) -> Rc<Snapshot> {
+    pub(crate) fn snapshot(&self) -> Rc<Snapshot> {
         let snapshot = self.0.state.borrow_mut().snapshot();
         self.perform_effects();
         Rc::new(snapshot)
@@ -441,19 +441,19 @@ impl Lab {
 
     // Queries.
 
-    pub fn history<T>(&self, read: impl FnOnce(&EventHistory) -> T) -> T {
+    pub(crate) fn history<T>(&self, read: impl FnOnce(&EventHistory) -> T) -> T {
         read(self.0.state.borrow().timeline.history())
     }
 
-    pub fn event(&self, id: EventId) -> Option<Event> {
+    pub(crate) fn event(&self, id: EventId) -> Option<Event> {
         self.0.state.borrow().backend.event(id)
     }
 
-    pub fn events_since(&self, index: usize) -> Vec<Event> {
+    pub(crate) fn events_since(&self, index: usize) -> Vec<Event> {
         self.0.state.borrow().backend.events_since(index)
     }
 
-    pub fn frame(&self, id: EventId) -> Result<Bytes, String> {
+    pub(crate) fn frame(&self, id: EventId) -> Result<Bytes, String> {
         let state = self.0.state.borrow();
         match state.backend.unavailable_reason(Ability::Bytes) {
             Some(why) => Err(why),
@@ -461,27 +461,27 @@ impl Lab {
         }
     }
 
-    pub fn view(&self) -> ClusterView {
+    pub(crate) fn view(&self) -> ClusterView {
         self.0.state.borrow().backend.view()
     }
 
-    pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
+    pub(crate) fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
         self.0.state.borrow().backend.compare(left, right)
     }
 
     // Actions.
 
     /// Performs a user action on the cluster, such as killing a broker. The error is the reason why it was rejected.
-    pub fn act(&self, action: &Action) -> Result<(), String> {
+    pub(crate) fn act(&self, action: &Action) -> Result<(), String> {
         self.change(|state| state.act(action))
     }
 
-    pub fn is_live(&self) -> bool {
+    pub(crate) fn is_live(&self) -> bool {
         matches!(self.0.state.borrow().backend, Backend::Live(_))
     }
 
     /// Like [`Self::act`], but calls `done` with the result, which a live cluster reports asynchronously.
-    pub fn act_then(&self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
+    pub(crate) fn act_then(&self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
         let mut state = self.0.state.borrow_mut();
         let seen = state.backend.event_count();
         let Backend::Live(live) = &mut state.backend else { return done(state.act(action)) };
@@ -491,26 +491,26 @@ impl Lab {
     }
 
     /// Performs a user action on the cluster. If the action is rejected, shows the reason as a notification.
-    pub fn act_or_notify(&self, action: &Action) {
+    pub(crate) fn act_or_notify(&self, action: &Action) {
         if let Err(error) = self.act(action) {
             self.notify_error(error);
         }
     }
 
-    pub fn share(&self) -> Result<String, String> {
+    pub(crate) fn share(&self) -> Result<String, String> {
         self.0.state.borrow().backend.share()
     }
 
     /// Returns the scenario text that defines the simulated cluster, or `None` for a live cluster.
-    pub fn scenario(&self) -> Option<String> {
+    pub(crate) fn scenario(&self) -> Option<String> {
         self.0.state.borrow().backend.scenario()
     }
 
-    pub fn no_faults(&self) -> Option<String> {
+    pub(crate) fn no_faults(&self) -> Option<String> {
         self.0.state.borrow().backend.unavailable_reason(Ability::Faults)
     }
 
-    pub fn no_rewind(&self) -> Option<String> {
+    pub(crate) fn no_rewind(&self) -> Option<String> {
         self.0.state.borrow().backend.unavailable_reason(Ability::Rewind)
     }
 }

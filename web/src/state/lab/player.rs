@@ -85,7 +85,7 @@ pub(super) struct Player {
 }
 
 impl Player {
-    pub fn new(source: Source) -> Self {
+    pub(crate) fn new(source: Source) -> Self {
         Self {
             playhead: Playhead {
                 scheduler: Rc::new(RefCell::new(LiveScheduler::new(source))),
@@ -104,18 +104,18 @@ impl Player {
     }
 
     /// Starts another scheduler for the same picture.
-    pub fn restart(&mut self, source: Source) {
+    pub(crate) fn restart(&mut self, source: Source) {
         let previous = std::mem::replace(self, Self::new(source));
         self.focus = previous.focus;
         self.scope = previous.scope;
         self.apply_focus();
     }
 
-    pub fn source(&self) -> Source {
+    pub(crate) fn source(&self) -> Source {
         self.playhead.scheduler.borrow().source()
     }
 
-    pub fn has_picture(&self) -> bool {
+    pub(crate) fn has_picture(&self) -> bool {
         self.focus.is_some()
     }
 
@@ -144,14 +144,14 @@ impl Player {
     }
 
     /// Passes on the narrative that the picture tells at `view`, if it tells any.
-    pub fn observe_narrative(&self, view: &ClusterView, is_playing: bool) {
+    pub(crate) fn observe_narrative(&self, view: &ClusterView, is_playing: bool) {
         let Some(scope) = &self.scope else { return };
         let narratives = self.narratives.at(view, Time::ZERO, &scope.partition);
         self.playhead.scheduler.borrow_mut().observe_narrative(narratives.last(), view.at, is_playing);
     }
 
     /// Passes on the backend's new actions and events, except the events that must stay hidden.
-    pub fn feed(&mut self, backend: &Backend, is_hidden: &dyn Fn(&Event) -> bool) {
+    pub(crate) fn feed(&mut self, backend: &Backend, is_hidden: &dyn Fn(&Event) -> bool) {
         let Some(world) = backend.world() else { return self.feed_real(backend) };
 
         let first = self.events.min(backend.event_count());
@@ -206,12 +206,12 @@ impl Player {
     }
 
     /// Returns a real cluster as it was at the playhead.
-    pub fn delayed_view(&self) -> Option<ClusterView> {
+    pub(crate) fn delayed_view(&self) -> Option<ClusterView> {
         self.delay.view(self.time)
     }
 
     /// Notes an action on a real cluster, which keeps no list of them.
-    pub fn note_real(&mut self, backend: &Backend, action: &Action) {
+    pub(crate) fn note_real(&mut self, backend: &Backend, action: &Action) {
         if self.source() != Source::Real {
             return;
         }
@@ -224,7 +224,7 @@ impl Player {
     }
 
     /// Moves the playhead to `now` after a seek, a step or a fast-forward.
-    pub fn follow(&mut self, now: Time, is_playing: bool) {
+    pub(crate) fn follow(&mut self, now: Time, is_playing: bool) {
         let has_jumped = self.time != now;
         if has_jumped {
             self.playhead.screen = self.playhead.screen_of(now);
@@ -236,16 +236,16 @@ impl Player {
     }
 
     /// Settles a paused picture at its next snapshot.
-    pub fn thaw(&mut self) {
+    pub(crate) fn thaw(&mut self) {
         self.is_frozen = false;
     }
 
-    pub fn freeze(&mut self) {
+    pub(crate) fn freeze(&mut self) {
         self.is_frozen = true;
     }
 
     /// Plays for `elapsed_ms` at `speed`. The simulation runs one instant at a time, because any event may hold the clock.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         ctx: &Ctx,
         backend: &mut Backend,

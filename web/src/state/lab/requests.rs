@@ -29,7 +29,7 @@ pub(super) struct Requests {
 impl Requests {
     /// Records a user action that the simulated or live cluster has accepted. If the action takes effect only when
     /// simulated time advances, as producing a record does, it is listed as pending.
-    pub fn note(&mut self, backend: &Backend, action: &Action) {
+    pub(crate) fn note(&mut self, backend: &Backend, action: &Action) {
         // A live cluster runs in real time, so no request waits for playback.
         if backend.seed().is_none() {
             // The console echoes a typed command.
@@ -45,18 +45,18 @@ impl Requests {
 
     /// Describes the user's requests that are waiting for simulated time to advance before they take effect. The list
     /// is empty unless they were made at exactly `now`.
-    pub fn pending(&self, now: Time) -> Vec<String> {
+    pub(crate) fn pending(&self, now: Time) -> Vec<String> {
         if self.pending_at == now { self.pending.clone() } else { Vec::new() }
     }
 
     /// Returns the action on a real cluster whose effect cannot be on screen yet.
-    pub fn just_sent(&self, backend: &Backend) -> Option<&Action> {
+    pub(crate) fn just_sent(&self, backend: &Backend) -> Option<&Action> {
         self.sent.as_ref().filter(|(at, _)| backend.now().ms_since(*at) < UNSEEN_MS).map(|(_, action)| action)
     }
 
     /// Returns the command most recently typed in the page's console, which runs Kafka's command-line tools. Includes
     /// the output so far.
-    pub fn command(&mut self, backend: &Backend) -> Option<Rc<TerminalCommand>> {
+    pub(crate) fn command(&mut self, backend: &Backend) -> Option<Rc<TerminalCommand>> {
         let command = backend.typed();
         if self.command.as_deref() != command.as_ref() {
             self.command = command.map(Rc::new);

@@ -44,13 +44,13 @@ pub(super) enum RunOutcome {
 }
 
 impl RunTarget {
-    pub fn at(time: Time) -> Self {
+    pub(crate) fn at(time: Time) -> Self {
         Self { condition: None, variables: Variables::default(), evidence: Evidence::default(), last: time }
     }
 
     /// Parses a console command, `until CONDITION` or `wait 5s`, into the point at which to stop the simulation. The
     /// condition may use the variables of the open lesson, `course`. Returns `None` if the condition already holds.
-    pub fn parse(line: &str, backend: &Backend, course: Option<&OpenLesson>) -> Result<Option<Self>, String> {
+    pub(crate) fn parse(line: &str, backend: &Backend, course: Option<&OpenLesson>) -> Result<Option<Self>, String> {
         let (variables, mut evidence) = match course {
             Some(course) => course.goal_context(),
             // Without a lesson, the condition sees the entire history.
@@ -73,7 +73,7 @@ impl RunTarget {
 
     /// Fast-forwards the simulation towards this target, spending at most `most_ms` of wall-clock time. Returns
     /// `Unfinished` if there is more to run. Otherwise the result says whether the target was reached.
-    pub fn run(&mut self, ctx: &Ctx, backend: &mut Backend, most_ms: f64) -> RunOutcome {
+    pub(crate) fn run(&mut self, ctx: &Ctx, backend: &mut Backend, most_ms: f64) -> RunOutcome {
         let begun = ctx.monotonic_ms();
         while backend.now() < self.last && ctx.monotonic_ms() - begun < most_ms && backend.halted().is_none() {
             let next = backend.now().plus_ms(CHECK_INTERVAL_MS).min(self.last);
@@ -105,6 +105,6 @@ impl RunTarget {
 }
 
 /// Whether a line is an `until` or `wait` command.
-pub fn is_wait(line: &str) -> bool {
+pub(crate) fn is_wait(line: &str) -> bool {
     matches!(line.split_whitespace().next(), Some("until" | "wait"))
 }

@@ -17,7 +17,7 @@ use crate::state::backend::{Branch, LiveState};
 /// The data from which the web page renders one instant: the cluster's state, together with playback state such as the
 /// current time and speed.
 #[derive(Clone, PartialEq)]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     pub view: Rc<ClusterView>,
     pub now: Time,
     pub head: Time,

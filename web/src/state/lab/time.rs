@@ -34,7 +34,7 @@ pub(super) struct Playback {
 }
 
 impl Playback {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self {
             playing: false,
             speed: 1.0,
@@ -51,43 +51,43 @@ impl Playback {
 
     // Playing and pausing.
 
-    pub fn is_playing(&self) -> bool {
+    pub(crate) fn is_playing(&self) -> bool {
         self.playing
     }
 
     /// Whether playback paused itself at the simulated time `now`, because the cluster was idle, and has not resumed.
-    pub fn is_idle(&self, now: Time) -> bool {
+    pub(crate) fn is_idle(&self, now: Time) -> bool {
         !self.playing && self.idle_at == Some(now)
     }
 
-    pub fn set_playing(&mut self, playing: bool) {
+    pub(crate) fn set_playing(&mut self, playing: bool) {
         self.playing = playing;
     }
 
-    pub fn pause(&mut self) {
+    pub(crate) fn pause(&mut self) {
         self.playing = false;
     }
 
     /// Handles a press of the Play button if `playing` is true, or of the Pause button if it is false. Either press
     /// cancels any fast-forward. It also cancels the automatic pause that would follow when a running CLI tool
     /// finishes.
-    pub fn press(&mut self, playing: bool, now: Time) {
+    pub(crate) fn press(&mut self, playing: bool, now: Time) {
         (self.playing, self.for_tool, self.target) = (playing, false, None);
         self.note_activity(now);
     }
 
     /// Resumes playback of a simulation. For a live cluster, which runs by itself, playback stays off.
-    pub fn resume(&mut self, backend: &Backend) {
+    pub(crate) fn resume(&mut self, backend: &Backend) {
         self.playing = backend.seed().is_some();
         self.note_activity(backend.now());
     }
 
-    pub fn end_at(&mut self, end: Time) {
+    pub(crate) fn end_at(&mut self, end: Time) {
         self.end = Some(end);
     }
 
     /// Pauses a clip at its end. Until then it plays on, even while the cluster is idle.
-    pub fn follow_end(&mut self, backend: &mut Backend) {
+    pub(crate) fn follow_end(&mut self, backend: &mut Backend) {
         let Some(end) = self.end else { return };
         self.note_activity(backend.now());
         if backend.now() >= end {
@@ -96,7 +96,7 @@ impl Playback {
         }
     }
 
-    pub fn stop_if_halted(&mut self, backend: &Backend) {
+    pub(crate) fn stop_if_halted(&mut self, backend: &Backend) {
         if backend.halted().is_some() {
             (self.playing, self.for_tool, self.target) = (false, false, None);
         }
@@ -104,13 +104,13 @@ impl Playback {
 
     /// Records activity at the time `now`. This restarts the timeout after which playback pauses itself because the
     /// cluster is idle.
-    pub fn note_activity(&mut self, now: Time) {
+    pub(crate) fn note_activity(&mut self, now: Time) {
         self.busy_at = now;
     }
 
     /// Moves the playback position to the simulated time `to`, or to the latest time simulated so far if that is
     /// earlier. Moving backwards pauses playback.
-    pub fn seek(&mut self, backend: &mut Backend, to: Time) {
+    pub(crate) fn seek(&mut self, backend: &mut Backend, to: Time) {
         let to = to.min(backend.head());
         // Rewinding pauses playback, because the user wants to inspect that moment.
         self.playing &= to >= backend.now();
@@ -119,7 +119,7 @@ impl Playback {
 
     /// Lets the Kafka tool that is running in the console finish. First skips ahead by a limited amount of simulated
     /// time. If that is not enough and playback is paused, plays until the tool finishes.
-    pub fn wait_for_tool(&mut self, backend: &mut Backend) {
+    pub(crate) fn wait_for_tool(&mut self, backend: &mut Backend) {
         if backend.seed().is_none() {
             return;
         }
@@ -138,23 +138,23 @@ impl Playback {
 
     // Pace.
 
-    pub fn speed(&self) -> f64 {
+    pub(crate) fn speed(&self) -> f64 {
         self.speed
     }
 
-    pub fn set_speed(&mut self, speed: f64) {
+    pub(crate) fn set_speed(&mut self, speed: f64) {
         self.speed = speed;
     }
 
     /// Changes the playback speed to the next faster preset if `by` is 1, or the next slower one if it is -1.
-    pub fn shift_speed(&mut self, by: isize) {
+    pub(crate) fn shift_speed(&mut self, by: isize) {
         let at = pace::SPEEDS.iter().position(|s| (s - self.speed).abs() < 1e-9).unwrap_or(2);
         self.speed = pace::SPEEDS[at.saturating_add_signed(by).min(pace::SPEEDS.len() - 1)];
     }
 
     /// Pauses after an animation frame with the `new` events if the cluster is idle, or if playback was started only to
     /// let a CLI tool run and that tool has finished.
-    pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
+    pub(crate) fn observe(&mut self, backend: &Backend, new: &[Event]) {
         if self.for_tool && !is_tool_running(backend) {
             (self.playing, self.for_tool) = (false, false);
         }
@@ -169,26 +169,26 @@ impl Playback {
 
     // Fast-forwarding.
 
-    pub fn is_fast_forwarding(&self) -> bool {
+    pub(crate) fn is_fast_forwarding(&self) -> bool {
         self.target.is_some()
     }
 
     /// Whether the page is still fast-forwarding a saved or shared run to where it was left. A long run does not get
     /// there while it is being opened.
-    pub fn is_replaying(&self, backend: &Backend) -> bool {
+    pub(crate) fn is_replaying(&self, backend: &Backend) -> bool {
         let Backend::Sim(sim) = backend else { return false };
         self.is_fast_forwarding() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)
     }
 
     /// Starts fast-forwarding to `target`.
-    pub fn run_to(&mut self, target: RunTarget) {
+    pub(crate) fn run_to(&mut self, target: RunTarget) {
         self.playing = true;
         self.target = Some(target);
         self.is_skipping = false;
     }
 
     /// Fast-forwards to `time`, and plays on from there.
-    pub fn skip_to(&mut self, time: Time) {
+    pub(crate) fn skip_to(&mut self, time: Time) {
         self.run_to(RunTarget::at(time));
         self.is_skipping = true;
         self.note_activity(time);
@@ -196,7 +196,7 @@ impl Playback {
 
     /// Continues any fast-forward for at most `most_ms` of wall-clock time, and pauses playback if it finishes. Returns
     /// an error if the fast-forward gave up waiting for its `until` condition.
-    pub fn fast_forward(&mut self, ctx: &Ctx, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
+    pub(crate) fn fast_forward(&mut self, ctx: &Ctx, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
         let Some(mut target) = self.target.take() else { return Ok(()) };
         match target.run(ctx, backend, most_ms) {
             RunOutcome::Unfinished => {

@@ -36,7 +36,7 @@ pub(super) struct Timeline {
 }
 
 impl Timeline {
-    pub fn new(backend: &Backend) -> Self {
+    pub(crate) fn new(backend: &Backend) -> Self {
         Self {
             start: opening(backend),
             history: EventHistory::default(),
@@ -49,31 +49,31 @@ impl Timeline {
 
     /// Returns the simulated time at the timeline's left end. It is shortly before the cluster finished starting up, or
     /// earlier if the user has stepped back further.
-    pub fn start(&self) -> Time {
+    pub(crate) fn start(&self) -> Time {
         self.start
     }
 
-    pub fn history(&self) -> &EventHistory {
+    pub(crate) fn history(&self) -> &EventHistory {
         &self.history
     }
 
-    pub fn shows_background(&self) -> bool {
+    pub(crate) fn shows_background(&self) -> bool {
         self.background
     }
 
     /// Returns the number of times that the displayed time has jumped instead of advancing by playback, for example
     /// because the user stepped to the next event or rewound.
-    pub fn jumps(&self) -> u64 {
+    pub(crate) fn jumps(&self) -> u64 {
         self.jumps
     }
 
-    pub fn set_background(&mut self, background: bool) {
+    pub(crate) fn set_background(&mut self, background: bool) {
         self.background = background;
         self.history.clear();
     }
 
     /// Adds the backend's new events to the cached history, skipping those for which `is_hidden` returns `true`.
-    pub fn update(&mut self, backend: &Backend, is_hidden: impl Fn(&Event) -> bool) {
+    pub(crate) fn update(&mut self, backend: &Backend, is_hidden: impl Fn(&Event) -> bool) {
         let (count, taken) = (backend.event_count(), self.history.taken());
         if count > taken {
             let mut new = backend.events_since(taken);
@@ -85,33 +85,33 @@ impl Timeline {
     }
 
     /// Discards the page's copy of the cluster's events, so that the timeline reloads them on its next update.
-    pub fn invalidate(&mut self) {
+    pub(crate) fn invalidate(&mut self) {
         self.history.clear();
         self.monitor.take();
         self.player.restart(self.player.source());
     }
 
-    pub fn note_jump(&mut self) {
+    pub(crate) fn note_jump(&mut self) {
         self.jumps += 1;
     }
 
     /// Discards the cached events when the page switches to another run, such as a rerun with a changed setting. The
     /// switch counts as a jump in time, not as normal playback.
-    pub fn note_other_run(&mut self) {
+    pub(crate) fn note_other_run(&mut self) {
         self.note_jump();
         self.invalidate();
     }
 
     /// Resets the timeline after the page has switched to a different cluster, given by `backend`. Recomputes the time
     /// at which the timeline starts, and discards the cached events.
-    pub fn note_other_cluster(&mut self, backend: &Backend) {
+    pub(crate) fn note_other_cluster(&mut self, backend: &Backend) {
         self.start = opening(backend);
         self.note_other_run();
     }
 
     /// Moves the playback position to the next or previous event that the page shows, as `step` specifies. Returns an
     /// error message for the user if there is no such event.
-    pub fn step(&mut self, backend: &mut Backend, step: Step) -> Result<(), String> {
+    pub(crate) fn step(&mut self, backend: &mut Backend, step: Step) -> Result<(), String> {
         self.note_jump();
         for _ in 0..MAX_SKIPPED_INSTANTS {
             backend.step(step, self.background).ok_or(match step {

@@ -23,7 +23,7 @@ use super::{
 /// A consumer group as the page shows it. It combines the group coordinator's state with each consumer's own state,
 /// where that is available.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Group {
+pub(crate) struct Group {
     pub id: String,
     pub group_type: GroupType,
     /// The group's state, which is `Unknown` while the group has no coordinator.
@@ -70,19 +70,19 @@ impl Group {
     }
 
     /// Returns the glossary term for `generation` in this type of group.
-    pub fn epoch_name(&self) -> &'static str {
+    pub(crate) fn epoch_name(&self) -> &'static str {
         if self.group_type.is_classic() { "generation" } else { "group epoch" }
     }
 
     /// Returns the partitions in which the group has made progress, or that are assigned to it.
-    pub fn partitions(&self) -> impl Iterator<Item = &TopicPartition> {
+    pub(crate) fn partitions(&self) -> impl Iterator<Item = &TopicPartition> {
         let progress = self.members.iter().flat_map(|member| &member.shares).chain(&self.unread);
         progress.map(|it| &it.partition).chain(self.share_partitions.iter().map(|it| &it.name))
     }
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Member {
+pub(crate) struct Member {
     /// The group member's display name: the consumer's name, such as `A`, or else its client id.
     pub name: String,
     /// The ID at which its wires end.
@@ -112,7 +112,7 @@ pub struct Member {
 
 /// A consumer group's progress in one partition: the consumer's position, the committed offset and the high watermark.
 #[derive(Clone, Debug, PartialEq)]
-pub struct PartitionProgress {
+pub(crate) struct PartitionProgress {
     pub partition: TopicPartition,
     /// The consumer's position, or -1 if it is unknown.
     pub position: i64,
@@ -125,14 +125,14 @@ pub struct PartitionProgress {
 
 impl PartitionProgress {
     /// The lag from the committed offset, as Kafka's tools compute it. `None` without a committed offset.
-    pub fn lag(&self) -> Option<i64> {
+    pub(crate) fn lag(&self) -> Option<i64> {
         (self.committed >= 0).then(|| (self.high_watermark - self.committed).max(0))
     }
 }
 
 /// Returns the view model of every consumer group. `events` is the cluster's event history up to now. It is used to
 /// compute how long a rebalance has lasted, and how long a partition has gone unread.
-pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
+pub(crate) fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     let coordinated = view.groups();
     let running = view.consumers().filter(|c| c.process != ProcessState::Down);
     let mut ids: Vec<&str> = running.filter_map(|c| c.group_id.as_deref()).collect();
@@ -152,7 +152,7 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
 }
 
 /// Returns the type of group that the consumers of the group `id` are configured for.
-pub fn configured_type(view: &ClusterView, id: &str) -> GroupType {
+pub(crate) fn configured_type(view: &ClusterView, id: &str) -> GroupType {
     let consumers = || view.consumers().filter(|c| c.group_id.as_deref() == Some(id));
     if consumers().any(|c| c.share.is_some()) {
         GroupType::Share
@@ -171,14 +171,14 @@ fn sort_key<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
 }
 
 /// Returns the (group id, type, generation) of the group that the page lists first, or `None` if there is no group.
-pub fn first(view: &ClusterView) -> Option<(String, GroupType, i32)> {
+pub(crate) fn first(view: &ClusterView) -> Option<(String, GroupType, i32)> {
     let groups = view.groups();
     let first = groups.iter().min_by_key(|group| sort_key(view, &group.id))?;
     Some((first.id.clone(), first.group_type, first.generation))
 }
 
 /// Returns the ids of the consumer groups whose coordinator is `broker`.
-pub fn coordinated_by(view: &ClusterView, broker: NodeId) -> Vec<String> {
+pub(crate) fn coordinated_by(view: &ClusterView, broker: NodeId) -> Vec<String> {
     view.groups().into_iter().filter(|group| group.coordinator == broker).map(|group| group.id).collect()
 }
 
@@ -468,7 +468,7 @@ impl Reader<'_> {
 
 /// Returns the total consumer lag of the partitions in `shares`. Partitions without a committed offset are ignored.
 /// Returns `None` if no partition has one.
-pub fn lag<'a>(shares: impl IntoIterator<Item = &'a PartitionProgress>) -> Option<i64> {
+pub(crate) fn lag<'a>(shares: impl IntoIterator<Item = &'a PartitionProgress>) -> Option<i64> {
     shares.into_iter().filter_map(PartitionProgress::lag).reduce(|a, b| a + b)
 }
 

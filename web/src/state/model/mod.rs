@@ -4,13 +4,13 @@
 mod api;
 pub(crate) mod application;
 pub(crate) mod directories;
-pub mod group;
+pub(crate) mod group;
 pub(crate) mod key;
 mod lifecycle;
 mod pending;
 pub(crate) mod rack;
 pub(crate) mod reassign;
-pub mod record;
+pub(crate) mod record;
 pub(crate) mod sample;
 pub(crate) mod screen;
 pub(crate) mod security;
@@ -34,7 +34,7 @@ use lab_runtime::{
     },
 };
 
-pub use self::{
+pub(crate) use self::{
     api::{Family, api_mark, external_end},
     lifecycle::lifecycle,
     pending::{needs_time, summarize},
@@ -44,14 +44,14 @@ pub use self::{
 };
 
 /// Whether the active controller has fenced this broker.
-pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
+pub(crate) fn fenced(view: &ClusterView, broker: NodeId) -> bool {
     let active = view.active_controller().and_then(|n| n.controller.as_ref()?.active.as_ref());
     active.is_some_and(|active| active.brokers.iter().any(|b| b.id == broker && b.fenced))
 }
 
 /// Whether the cluster has no active fault: every node is alive and unfenced, every external system (such as a
 /// database) is running, and neither a network link nor remote storage is cut or slowed.
-pub fn is_fault_free(view: &ClusterView) -> bool {
+pub(crate) fn is_fault_free(view: &ClusterView) -> bool {
     let runs = |node: &NodeView| view.state_of(node) == NodeState::Alive;
     view.nodes.iter().all(runs)
         && view.externals.iter().all(|it| it.process == ProcessState::Alive)
@@ -63,7 +63,7 @@ pub fn is_fault_free(view: &ClusterView) -> bool {
 ///
 /// There must be no active fault, no record waiting in a producer, and no open transaction. Applications must have
 /// nothing to process or retry, and every running group consumer must be in a stable group and hold no locks.
-pub fn is_quiescent(view: &ClusterView) -> bool {
+pub(crate) fn is_quiescent(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
     // A live producer with an open transaction will still commit or abort it.
     let ends =
@@ -98,7 +98,7 @@ pub fn is_quiescent(view: &ClusterView) -> bool {
 /// Returns the timing of a broker's session with the active controller, as three durations in milliseconds: the time
 /// until the session expires, the time since the last heartbeat, and the session timeout. Returns `None` if the broker
 /// is fenced or no active controller tracks it.
-pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> {
+pub(crate) fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> {
     // Only an active controller tracks sessions.
     let active = view.active_controller().filter(|node| node.process == ProcessState::Alive)?;
     let active = active.controller.as_ref()?.active.as_ref()?;
@@ -110,7 +110,7 @@ pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> 
 
 /// Returns the consumers that are not in a group. A consumer that is down or part of an application is included only if
 /// it has a position in some partition. Applications that read no topics are therefore left out.
-pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
+pub(crate) fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     let is_application = |c: &ConsumerView| view.applications().any(|it| it.consumer.id == c.id);
     let ran = |c: &ConsumerView| c.process != ProcessState::Down && !is_application(c) || !c.positions.is_empty();
     let alone = |c: &&ConsumerView| c.group_id.is_none() && ran(c);
@@ -128,14 +128,14 @@ pub(crate) fn lag_of(view: &ClusterView, consumer: &ConsumerView) -> i64 {
 
 /// Formats a number, or returns `unknown` if it is negative. A negative number stands for a value that the cluster does
 /// not report, as can happen when the page is attached to an external cluster.
-pub fn number_or_unknown(number: impl Into<i64>) -> String {
+pub(crate) fn number_or_unknown(number: impl Into<i64>) -> String {
     let number = number.into();
     if number < 0 { "unknown".into() } else { number.to_string() }
 }
 
 /// Returns a partition's description for screen readers, in the fixed format `leader broker 1, epoch 3, in-sync 1 2 3,
 /// high watermark 41, log end 42`.
-pub fn partition_description(h: &Headline) -> String {
+pub(crate) fn partition_description(h: &Headline) -> String {
     let leader = if h.partition.leader < 0 { "none".into() } else { format!("broker {}", h.partition.leader) };
     format!(
         "leader {leader}, epoch {}, in-sync {}, high watermark {}, log end {}",
@@ -147,7 +147,7 @@ pub fn partition_description(h: &Headline) -> String {
 }
 
 /// Returns a broker's accessible description: `alive, rack b, leads orders-0, follows orders-1 (in sync)`.
-pub fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> String {
+pub(crate) fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> String {
     let condition = view.state_of(node);
     let mut words = vec![condition.name().to_string()];
     if condition != NodeState::Fenced && fenced(view, node.id) {
@@ -170,7 +170,7 @@ pub fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Head
 
 /// Returns a one-paragraph text description of the cluster: how many nodes are up, and the state of each broker and
 /// partition.
-pub fn describe(view: &ClusterView) -> String {
+pub(crate) fn describe(view: &ClusterView) -> String {
     let headlines = headlines(view);
     let brokers = brokers(view)
         .map(|(node, _)| format!("{}: {}", view.name(node.id), broker_description(view, node, &headlines)));
@@ -180,7 +180,7 @@ pub fn describe(view: &ClusterView) -> String {
 }
 
 /// Returns a summary such as `2 of 3 brokers up, 3 of 3 controllers`.
-pub fn nodes_up_summary(view: &ClusterView) -> String {
+pub(crate) fn nodes_up_summary(view: &ClusterView) -> String {
     let up = |node: &&NodeView| node.process != ProcessState::Down;
     let serves = |node: &&NodeView| view.state_of(node) == NodeState::Alive;
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());

@@ -4,7 +4,7 @@ use lab_runtime::{command::AdminCommand, view::Action};
 
 /// Returns a short description of an action that takes effect only once simulated time advances, such as `a record for
 /// orders`. Returns `None` for an immediate action, such as a kill.
-pub fn needs_time(action: &Action) -> Option<String> {
+pub(crate) fn needs_time(action: &Action) -> Option<String> {
     Some(match action {
         Action::Produce { topic, key: Some(key), .. } => format!("a record with key {key} for {topic}"),
         Action::Produce { topic, .. } => format!("a record for {topic}"),
@@ -41,7 +41,7 @@ fn admin_operation(command: &AdminCommand) -> String {
 
 /// Joins `descriptions`, the descriptions of the user's pending requests, into one phrase. If there are more than two, it
 /// gives only the first and a count, as in `a record for orders, and 2 more`.
-pub fn summarize(descriptions: &[String]) -> String {
+pub(crate) fn summarize(descriptions: &[String]) -> String {
     match descriptions {
         [one] => one.clone(),
         [one, other] => format!("{one} and {other}"),

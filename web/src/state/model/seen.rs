@@ -2,7 +2,7 @@
 
 use lab_runtime::trace::{Event, EventKind};
 
-pub fn is_seen(event: &Event) -> bool {
+pub(crate) fn is_seen(event: &Event) -> bool {
     // These only update a node's bookkeeping.
     !matches!(
         event.kind,

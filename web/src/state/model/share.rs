@@ -10,7 +10,7 @@ use super::count;
 
 /// A share group's progress in one partition.
 #[derive(Clone, Debug, PartialEq)]
-pub struct SharePartition {
+pub(crate) struct SharePartition {
     pub name: TopicPartition,
     /// The share-partition start offset, or `None` until a member first fetches.
     pub start_offset: Option<i64>,
@@ -25,7 +25,7 @@ pub struct SharePartition {
 
 /// Consecutive records of a share-partition that are in the same state.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Delivery {
+pub(crate) struct Delivery {
     pub first: i64,
     pub last: i64,
     pub state: DeliveryState,
@@ -35,7 +35,7 @@ pub struct Delivery {
 
 /// An acquisition lock.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Lock {
+pub(crate) struct Lock {
     pub member_id: String,
     /// The member's display name, such as `A`.
     pub holder: String,
@@ -43,7 +43,7 @@ pub struct Lock {
 }
 
 /// Returns the progress of the share group `id` in each partition. `group` is its coordinator's view, if it has one.
-pub fn partitions(view: &ClusterView, id: &str, group: Option<&GroupView>) -> Vec<SharePartition> {
+pub(crate) fn partitions(view: &ClusterView, id: &str, group: Option<&GroupView>) -> Vec<SharePartition> {
     let headlines = super::headlines(view);
     let holder = |member_id: &String| {
         let consumer = view.consumers().find(|it| it.member_id.as_ref() == Some(member_id)).map(|it| &it.name);
@@ -77,7 +77,10 @@ pub fn partitions(view: &ClusterView, id: &str, group: Option<&GroupView>) -> Ve
 
 /// Returns the number of records that a member holds in `partitions`, and the milliseconds until its first lock
 /// expires. Returns `None` if it holds none.
-pub fn held<'a>(partitions: impl IntoIterator<Item = &'a SharePartition>, member_id: &str) -> Option<(usize, u64)> {
+pub(crate) fn held<'a>(
+    partitions: impl IntoIterator<Item = &'a SharePartition>,
+    member_id: &str,
+) -> Option<(usize, u64)> {
     let deliveries = partitions.into_iter().flat_map(|partition| &partition.deliveries);
     let locks = deliveries.filter_map(|it| Some((it, it.lock.as_ref().filter(|lock| lock.member_id == member_id)?)));
     let locks = locks.map(|(it, lock)| ((it.last - it.first + 1) as usize, lock.left_ms));
@@ -85,23 +88,23 @@ pub fn held<'a>(partitions: impl IntoIterator<Item = &'a SharePartition>, member
 }
 
 /// Whether any locks in `partitions` would be known. They are not on an attached cluster.
-pub fn are_locks_known(partitions: &[SharePartition]) -> bool {
+pub(crate) fn are_locks_known(partitions: &[SharePartition]) -> bool {
     partitions.iter().any(|partition| partition.is_from_leader)
 }
 
 /// Describes a member's locks, as in `holds 2 records, lock ends in 12.0 s`.
-pub fn held_text((records, left_ms): (usize, u64)) -> String {
+pub(crate) fn held_text((records, left_ms): (usize, u64)) -> String {
     format!("holds {}, lock ends in {}", count(records, "record"), tenths(left_ms))
 }
 
 impl SharePartition {
-    pub fn at(&self, offset: i64) -> Option<&Delivery> {
+    pub(crate) fn at(&self, offset: i64) -> Option<&Delivery> {
         self.deliveries.iter().find(|it| it.contains(offset))
     }
 
     /// Returns how the delivery of the records from `first` to the start offset ended. The broker no longer keeps
     /// that, so it is read from `events`. A record that the group skipped has no entry.
-    pub fn completed(&self, group: &str, events: &[Event], first: i64) -> Vec<Delivery> {
+    pub(crate) fn completed(&self, group: &str, events: &[Event], first: i64) -> Vec<Delivery> {
         let (end, mut found) = (self.start_offset.unwrap_or(first), Vec::<Delivery>::new());
         for event in events.iter().rev() {
             let EventKind::Group(GroupEvent::Settled { records, outcome, archived }) = &event.kind else { continue };
@@ -121,7 +124,7 @@ impl SharePartition {
     }
 
     /// Returns the accessible description, such as `start offset 3, lag 2; offset 3: available, delivery count 1`.
-    pub fn description(&self) -> String {
+    pub(crate) fn description(&self) -> String {
         const MOST: usize = 12;
         let Some(start) = self.start_offset else { return "no start offset yet".into() };
         let lag = self.lag.map(|lag| format!(", lag {lag}")).unwrap_or_default();
@@ -134,12 +137,12 @@ impl SharePartition {
 }
 
 impl Delivery {
-    pub fn contains(&self, offset: i64) -> bool {
+    pub(crate) fn contains(&self, offset: i64) -> bool {
         (self.first..=self.last).contains(&offset)
     }
 
     /// Describes the state, as in `acquired by A, lock ends in 12.0 s, delivery count 2`.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let lock = self.lock.as_ref().map(|it| format!(" by {}, lock ends in {}", it.holder, tenths(it.left_ms)));
         format!("{}{}, delivery count {}", self.state.name(), lock.unwrap_or_default(), self.count)
     }

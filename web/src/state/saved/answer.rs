@@ -20,7 +20,7 @@ const MAX_STEM_CHARS: usize = 240;
 const MAX_ORIGIN_BYTES: usize = 100_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Answer {
+pub(crate) struct Answer {
     /// The time at which the learner answered the quiz question, in Unix milliseconds.
     pub at_ms: f64,
     pub lesson: String,

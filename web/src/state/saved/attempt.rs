@@ -9,7 +9,7 @@ use super::{Answer, Origin, Scoring};
 /// that its result page can be opened again.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct InterviewAttempt {
+pub(crate) struct InterviewAttempt {
     pub rounds: Vec<Turn>,
     /// The index of the current question in `rounds`, the list of this practice interview's questions. It equals
     /// `rounds.len()` once the interview has ended.

@@ -23,7 +23,7 @@ struct Mark {
 }
 
 impl SavedProgress {
-    pub fn to_file(&self) -> String {
+    pub(crate) fn to_file(&self) -> String {
         let file = File { kafka_lab_progress: FORMAT_VERSION, saved: self.clone() };
         serde_json::to_string_pretty(&file).expect("progress serializes to JSON")
     }
@@ -31,7 +31,7 @@ impl SavedProgress {
     /// Parses the `text` of an exported progress file. Returns the learner's progress and the entries that were skipped
     /// as unreadable or too large. Returns an error if it is not a progress file, has another format version, or has
     /// only unreadable entries.
-    pub fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
+    pub(crate) fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
         let mark: Mark =
             serde_json::from_str(text).map_err(|why| format!("it is not a Kafka Lab progress file ({why})"))?;
         match mark.kafka_lab_progress {
@@ -53,7 +53,7 @@ impl SavedProgress {
 
     /// Merges an exported progress file, given as its `text`, into the progress stored in this browser. Returns a
     /// summary for the user, or the reason why the file cannot be imported.
-    pub fn import(text: &str) -> Result<String, String> {
+    pub(crate) fn import(text: &str) -> Result<String, String> {
         let (file, unreadable) = Self::from_file(text)?;
         let mut saved = Self::load();
         saved.add(file);

@@ -10,7 +10,7 @@ mod read;
 mod readiness;
 mod recall;
 mod released;
-pub mod run;
+pub(crate) mod run;
 mod status;
 mod update;
 
@@ -38,7 +38,7 @@ use crate::base::{
 const KEY: &str = "kafka-lab.learner";
 /// The name of the DOM event that signals a change to the learner's stored progress. Browsers do not send it to the tab
 /// that made the change, so the page dispatches the event manually after importing a progress file.
-pub const CHANGED: &str = "storage";
+pub(crate) const CHANGED: &str = "storage";
 /// The maximum number of stored answers. It leaves space for the latest answer to every question.
 const MAX_STORED_ANSWERS: usize = 1200;
 /// The maximum number of lessons for which the page saves where the learner left off. Each saved position includes the
@@ -46,7 +46,7 @@ const MAX_STORED_ANSWERS: usize = 1200;
 const MAX_STORED_PLACES: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct SavedProgress {
+pub(crate) struct SavedProgress {
     /// Progress by lesson name.
     pub lessons: SortedMap<String, LessonProgress>,
     /// The learner's answers to questions of every kind, oldest first. Reviews are scheduled from them.
@@ -83,7 +83,7 @@ pub struct SavedProgress {
 
 /// An entry of the learner's stored progress that could not be parsed or was invalid, with its original text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Unreadable {
+pub(crate) struct Unreadable {
     /// The JSON path of the unreadable entry within the learner's stored progress, such as `lessons.keys` or
     /// `answers[3]`.
     pub path: String,
@@ -93,7 +93,7 @@ pub struct Unreadable {
 /// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct LessonProgress {
+pub(crate) struct LessonProgress {
     /// The 0-based index of the furthest step reached.
     pub step: usize,
     pub passed: bool,
@@ -118,7 +118,7 @@ impl LessonProgress {
 /// The learner's saved position in a lesson, from which the lesson resumes on the next visit.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct SavedPosition {
+pub(crate) struct SavedPosition {
     /// The time at which the learner's position in the lesson was saved, in milliseconds since the Unix epoch.
     pub at_ms: f64,
     pub lesson: String,
@@ -153,7 +153,7 @@ pub struct SavedPosition {
 }
 
 impl SavedProgress {
-    pub fn load() -> Self {
+    pub(crate) fn load() -> Self {
         let (mut saved, mut unreadable) = Self::read_stored();
         saved.unreadable.append(&mut unreadable);
         saved
@@ -165,13 +165,13 @@ impl SavedProgress {
 
     /// Whether the browser can store the learner's progress in local storage. If it cannot, the progress is lost when
     /// the user leaves the page.
-    pub fn persists() -> bool {
+    pub(crate) fn persists() -> bool {
         Storage::Local.persists(KEY)
     }
 
     /// Moves any invalid entries of the stored progress into its `unreadable` list, where they are kept for repair.
     /// Returns a message that tells the user, or `None` if all entries are valid.
-    pub fn set_aside_unreadable() -> Option<String> {
+    pub(crate) fn set_aside_unreadable() -> Option<String> {
         let (_, unreadable) = Self::read_stored();
         if unreadable.is_empty() {
             return None;
@@ -185,7 +185,7 @@ impl SavedProgress {
 
     /// Returns a warning for the learner if the browser cannot store their progress. The warning is returned only once
     /// per page load, and later calls return `None`.
-    pub fn warn_if_unsaved() -> Option<String> {
+    pub(crate) fn warn_if_unsaved() -> Option<String> {
         thread_local!(static HAS_WARNED: Cell<bool> = const { Cell::new(false) });
         let warning = "This browser's storage is blocked or full, so your progress lasts until you leave this page. \
                        To keep it, use \"Save as a file\" in Settings (in a lesson, under Inspect).";
@@ -198,7 +198,7 @@ impl SavedProgress {
 
     /// Merges in `other`, the learner's progress imported from a file. For each lesson, keeps the furthest step and the
     /// most recently saved position. Answers to questions are combined without duplicates.
-    pub fn add(&mut self, other: Self) {
+    pub(crate) fn add(&mut self, other: Self) {
         self.began_on_core = self.defaults_to_core() && other.defaults_to_core();
         for (name, taken) in other.lessons {
             let known = self.lessons.entry(name).or_default();
@@ -236,7 +236,7 @@ impl SavedProgress {
     }
 
     /// Returns a one-line summary of the learner's progress, such as `3 lessons done, 1 started, 8 answers`.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         let passed = self.lessons.values().filter(|taken| taken.passed).count();
         let solved = match self.challenges.len() {
             0 => String::new(),
@@ -259,7 +259,7 @@ impl SavedProgress {
         *taken != before || before == LessonProgress::default()
     }
 
-    pub fn has_passed(&self, lesson: &str) -> bool {
+    pub(crate) fn has_passed(&self, lesson: &str) -> bool {
         self.lessons.get(lesson).is_some_and(|taken| taken.passed)
     }
 
@@ -273,7 +273,7 @@ impl SavedProgress {
 
 /// Whether another browser tab has changed the stored state of the lesson or interview that is open in this tab.
 /// `changed` is the browser's storage event, and `address` is this tab's URL fragment.
-pub fn has_moved(changed: &Event, address: &str) -> bool {
+pub(crate) fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {
         let (mut saved, _) = text(field).map(|text| SavedProgress::read(&text)).unwrap_or_default();
@@ -285,7 +285,7 @@ pub fn has_moved(changed: &Event, address: &str) -> bool {
 
 /// A hook that returns the learner's stored progress, and re-renders when another tab or an import changes it.
 #[hook]
-pub fn use_saved_progress() -> SavedProgress {
+pub(crate) fn use_saved_progress() -> SavedProgress {
     let saved = use_state(SavedProgress::load);
     {
         let set = saved.setter();

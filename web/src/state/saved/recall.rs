@@ -13,7 +13,7 @@ impl SavedProgress {
     /// Returns the concepts that the learner should review at `now_ms` (Unix milliseconds), each with an urgency score.
     /// The score is highest if the learner's last answer was confident but wrong. Next come other wrong answers, then
     /// correct answers that may have been forgotten.
-    pub fn due(&self, now_ms: f64) -> BTreeMap<String, u32> {
+    pub(crate) fn due(&self, now_ms: f64) -> BTreeMap<String, u32> {
         let (fsrs, mut cards) = (FSRS::default(), SortedMap::<&str, (Card, &Answer)>::new());
         // A clock that was set back leaves answers out of order, and the model expects time to advance.
         let mut answers: Vec<&Answer> = self.answers.iter().collect();

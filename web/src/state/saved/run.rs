@@ -18,19 +18,19 @@ const CURRENT: &str = "kafka-lab.current-run";
 /// Saves a free-play (Sandbox) simulation in the browser's session storage, under the URL fragment `address`.
 ///
 /// `session` is the simulation, encoded like a share link. `head` is the furthest time that the simulation has reached.
-pub fn save(address: &str, session: &str, head: Time) {
+pub(crate) fn save(address: &str, session: &str, head: Time) {
     Storage::Session.set(&key(address), to_json(&format!("{} {session}", head.0)));
 }
 
 /// Loads the simulation that the free-play Sandbox saved under the URL fragment `address`, if there is a valid one.
 /// Returns it encoded as for a share link, with the furthest simulated time that it reached.
-pub fn load(address: &str) -> Option<(String, Time)> {
+pub(crate) fn load(address: &str) -> Option<(String, Time)> {
     let kept: String = parse(&Storage::Session.get(&key(address))?)?;
     let (head, session) = kept.split_once(' ')?;
     Some((session.into(), Time(head.parse().ok()?)))
 }
 
-pub fn remove(address: &str) {
+pub(crate) fn remove(address: &str) {
     Storage::Session.remove(&key(address));
 }
 

@@ -38,12 +38,12 @@ const SECTIONS: [(&[&str], &str, &[&str]); 8] = [
 ];
 
 #[derive(Properties, PartialEq)]
-pub struct BuilderProps {
+pub(crate) struct BuilderProps {
     pub seed: u64,
 }
 
 #[component]
-pub fn Builder(props: &BuilderProps) -> Html {
+pub(crate) fn Builder(props: &BuilderProps) -> Html {
     let lab = use_lab();
     let draft = use_state(|| Draft::new(&opening_text(&lab)));
     let textarea = use_node_ref();

@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// An edit that the form makes to one line of the scenario text, such as the line that declares a topic.
-pub enum LineEdit {
+pub(crate) enum LineEdit {
     /// Sets one setting of the scenario line, given as (key, value). A value of `None` restores the default.
     Choice(&'static str, Option<String>),
     Name(String),
@@ -18,7 +18,7 @@ pub enum LineEdit {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct PartProps {
+pub(crate) struct PartProps {
     pub line: Line,
     pub put: Callback<LineEdit>,
     /// The scenario's error message, if the error is in the line that these form fields edit. `None` if the scenario is
@@ -68,7 +68,7 @@ fn applies(line: &Line, key: &str) -> bool {
 }
 
 #[component]
-pub fn Part(props: &PartProps) -> Html {
+pub(crate) fn Part(props: &PartProps) -> Html {
     let PartProps { line, put, error } = props;
     // Keys that were picked from the drop-down list but have no value yet.
     let requested = use_state(Vec::<&'static str>::new);

@@ -24,7 +24,7 @@ use crate::state::{
 const STEPS: u64 = 200;
 
 #[derive(Properties, PartialEq)]
-pub struct MetricsProps {
+pub(crate) struct MetricsProps {
     pub snapshot: Rc<Snapshot>,
     pub partition: TopicPartition,
     /// The current colour theme. Charts read their colours from the stylesheet, so they must be redrawn when it
@@ -37,7 +37,7 @@ pub struct MetricsProps {
 
 /// Renders the charts of the partition's log, consumer lag, throughput and the ISR, side by side.
 #[component]
-pub fn Metrics(props: &MetricsProps) -> Html {
+pub(crate) fn Metrics(props: &MetricsProps) -> Html {
     let charts = use_charts(&props.snapshot, &props.partition, props.theme);
     let (first, others): (Vec<_>, Vec<_>) =
         charts.iter().partition(|(chart, _)| props.first.is_some() && chart.measure == props.first);
@@ -50,7 +50,7 @@ pub fn Metrics(props: &MetricsProps) -> Html {
 
 /// Renders a small chart of a partition leader's log end offset and high watermark, for the details panel.
 #[component]
-pub fn Spark(props: &MetricsProps) -> Html {
+pub(crate) fn Spark(props: &MetricsProps) -> Html {
     let s = &props.snapshot;
     let lab = use_lab();
     let partition = props.partition.clone();

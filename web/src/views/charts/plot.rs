@@ -7,7 +7,7 @@ use super::series::{Chart, Line};
 
 /// A chart's size and whether it has axes.
 #[derive(Clone, Copy)]
-pub struct ChartFormat {
+pub(crate) struct ChartFormat {
     width: u32,
     height: u32,
     axes: bool,
@@ -16,17 +16,17 @@ pub struct ChartFormat {
 }
 
 impl ChartFormat {
-    pub const FULL: Self = Self { width: 320, height: 112, axes: true, is_scene: false };
-    pub const SPARK: Self = Self { width: 306, height: 44, axes: false, is_scene: false };
+    pub(crate) const FULL: Self = Self { width: 320, height: 112, axes: true, is_scene: false };
+    pub(crate) const SPARK: Self = Self { width: 306, height: 44, axes: false, is_scene: false };
 
-    pub fn in_scene(width: u32, height: u32) -> Self {
+    pub(crate) fn in_scene(width: u32, height: u32) -> Self {
         Self { width, height, axes: true, is_scene: true }
     }
 }
 
 /// Returns the chart as an `<svg>` element. If drawing fails, the result is empty and only the chart's text description
 /// is shown.
-pub fn draw(chart: &Chart, look: ChartFormat) -> AttrValue {
+pub(crate) fn draw(chart: &Chart, look: ChartFormat) -> AttrValue {
     let mut svg = String::new();
     if paint(chart, look, &mut svg).is_err() {
         svg.clear();

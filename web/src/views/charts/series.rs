@@ -17,7 +17,7 @@ const TABLE_ROWS: usize = 12;
 
 /// The colour of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LineColour {
+pub(crate) enum LineColour {
     Plain,
     Leader,
     Ok,
@@ -25,7 +25,7 @@ pub enum LineColour {
 }
 
 impl LineColour {
-    pub fn class(self) -> &'static str {
+    pub(crate) fn class(self) -> &'static str {
         match self {
             Self::Plain => "ink-plain",
             Self::Leader => "ink-leader",
@@ -35,7 +35,7 @@ impl LineColour {
     }
 
     /// Returns the name of the CSS custom property that defines this colour, such as `--leader`.
-    pub fn token(self) -> &'static str {
+    pub(crate) fn token(self) -> &'static str {
         match self {
             Self::Plain => "--ink-2",
             Self::Leader => "--leader",
@@ -48,7 +48,7 @@ impl LineColour {
 /// One time series. Each point is a time in seconds and a value that holds until the next point. The value NaN
 /// means that there is no data.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Line {
+pub(crate) struct Line {
     pub name: String,
     pub colour: LineColour,
     pub points: Vec<(f64, f64)>,
@@ -57,7 +57,7 @@ pub struct Line {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Chart {
+pub(crate) struct Chart {
     pub title: String,
     /// The number on the map that opens it.
     pub(crate) measure: Option<Measure>,
@@ -72,7 +72,7 @@ pub struct Chart {
 
 /// The time range of a chart, from `from` to `now`, with the data needed to draw it. `view` is a snapshot of the
 /// cluster, which may have been taken after `now`.
-pub struct ChartWindow<'a> {
+pub(crate) struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
@@ -110,7 +110,7 @@ pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWind
 
 /// Returns all charts for `partition`: its leader's log, consumer lag, acknowledged writes per second, and its ISR
 /// size. `past` is the time range to show, and `events` must not extend beyond it.
-pub fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
+pub(crate) fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let mut charts = log(events, partition, past);
     for lag::Lag { group, title, points } in lag::series(events, past) {
         let chart = past.chart(title, vec![past.line("records", LineColour::Warn, points, true)], 5.0);
@@ -238,7 +238,7 @@ impl Line {
     }
 
     /// Returns the line's latest value as text, rounded to a whole number, or a dash if the line has no points.
-    pub fn now(&self) -> String {
+    pub(crate) fn now(&self) -> String {
         value_text(self.points.last().map(|(_, value)| *value))
     }
 }
@@ -246,7 +246,7 @@ impl Line {
 impl Chart {
     /// Adds the baseline run's lines to this chart for comparison. The baseline is the same simulation before a setting
     /// was changed. The lines come from the chart in `before` that has the same title.
-    pub fn with_baseline(mut self, before: &[Self]) -> Self {
+    pub(crate) fn with_baseline(mut self, before: &[Self]) -> Self {
         let same = before.iter().find(|chart| chart.title == self.title);
         self.before = same.map_or_else(Vec::new, |chart| chart.lines.clone());
         self
@@ -254,13 +254,13 @@ impl Chart {
 
     /// Returns the latest value that `line` has in the baseline run (the same seed before a setting was changed), as
     /// text. Returns `None` if that run has no line with the same name.
-    pub fn baseline_value(&self, line: &Line) -> Option<String> {
+    pub(crate) fn baseline_value(&self, line: &Line) -> Option<String> {
         self.before.iter().find(|before| before.name == line.name).map(Line::now)
     }
 
     /// Returns a text alternative to the chart, for screen readers. It gives the title, the time range, and each line's
     /// first, latest and highest value.
-    pub fn description(&self) -> String {
+    pub(crate) fn description(&self) -> String {
         let line = |line: &Line| {
             let known = || line.points.iter().filter(|(_, value)| !value.is_nan());
             let Some((first, last)) = known().next().zip(line.points.last()) else {
@@ -279,7 +279,7 @@ impl Chart {
 
     /// Samples the chart at evenly spaced times for its data table, oldest first. Each row is (time in seconds, one
     /// value per line), formatted as text.
-    pub fn rows(&self) -> Vec<(String, Vec<String>)> {
+    pub(crate) fn rows(&self) -> Vec<(String, Vec<String>)> {
         let (from, to) = self.seconds;
         let instant = |i: usize| from + (to - from) * i as f64 / (TABLE_ROWS - 1) as f64;
         let value = |line: &Line, at| value_text(line.at(at));
@@ -288,7 +288,7 @@ impl Chart {
     }
 
     /// The upper bound of the value axis.
-    pub fn top(&self) -> f64 {
+    pub(crate) fn top(&self) -> f64 {
         let values = self.lines.iter().chain(&self.before).flat_map(|line| &line.points).map(|(_, value)| *value);
         values.fold(self.least_top, f64::max) * 1.1
     }

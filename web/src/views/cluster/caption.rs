@@ -19,12 +19,12 @@ use crate::{
 };
 
 #[derive(Properties, PartialEq)]
-pub struct CaptionProps {
+pub(crate) struct CaptionProps {
     pub snapshot: Rc<Snapshot>,
 }
 
 #[component]
-pub fn Caption(props: &CaptionProps) -> Html {
+pub(crate) fn Caption(props: &CaptionProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let view = &props.snapshot.view;
     let tells = |event: &Event| event.at >= props.snapshot.acts_from || !event.kind.is_action();

@@ -89,13 +89,13 @@ impl Row {
     }
 
     /// Whether a cell has a line of text above its tiles.
-    pub fn is_tall(self) -> bool {
+    pub(crate) fn is_tall(self) -> bool {
         self.px >= TALL_ROW_PX
     }
 }
 
 impl Layout {
-    pub fn new(demand: &LayoutInput<'_>) -> Self {
+    pub(crate) fn new(demand: &LayoutInput<'_>) -> Self {
         let whole = Self::whole(demand);
         let fits = whole.has_sides && whole.is_grid && demand.height >= MIN_HEIGHT_PX;
         if fits || demand.subject.is_none() { whole } else { Self::compact(demand).unwrap_or(whole) }

@@ -18,12 +18,12 @@ use crate::{
 };
 
 #[derive(Properties, PartialEq)]
-pub struct CompareProps {
+pub(crate) struct CompareProps {
     pub snapshot: Rc<Snapshot>,
 }
 
 #[component]
-pub fn Compare(props: &CompareProps) -> Html {
+pub(crate) fn Compare(props: &CompareProps) -> Html {
     let lab = use_lab();
     let branches = &props.snapshot.branches;
     // Initially compare the current branch with its parent.

@@ -17,7 +17,7 @@ use crate::state::{
 
 /// Completes the last word of `line` as far as it is unambiguous. Returns the new line and any remaining candidates, or
 /// `None` if nothing matches.
-pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)> {
+pub(crate) fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)> {
     let names = |kind: &str| {
         let names = match kind {
             "topic" => view.headline().into_iter().map(|line| line.partition.name.topic).collect(),

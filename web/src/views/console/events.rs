@@ -18,12 +18,12 @@ use crate::{
 const LISTED: usize = 120;
 
 #[derive(Properties, PartialEq)]
-pub struct EventListProps {
+pub(crate) struct EventListProps {
     pub snapshot: Rc<Snapshot>,
 }
 
 #[component]
-pub fn EventList(props: &EventListProps) -> Html {
+pub(crate) fn EventList(props: &EventListProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let query = use_state(String::new);
     let oninput = {

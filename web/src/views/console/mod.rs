@@ -29,7 +29,7 @@ use crate::{
 };
 
 #[derive(Properties, PartialEq)]
-pub struct DockProps {
+pub(crate) struct DockProps {
     pub snapshot: Rc<Snapshot>,
     pub dock: Option<Dock>,
     pub partition: TopicPartition,
@@ -39,7 +39,7 @@ pub struct DockProps {
 }
 
 #[component]
-pub fn DockBar(props: &DockProps) -> Html {
+pub(crate) fn DockBar(props: &DockProps) -> Html {
     let (choose, lab) = (use_choose(), use_lab());
     // Focus the setting field, or typing a setting would trigger keyboard shortcuts.
     use_effect_with(props.dock, |dock| {

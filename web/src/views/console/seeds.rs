@@ -11,7 +11,7 @@ use crate::state::{
     context::use_lab,
 };
 
-pub const SEEDS: u64 = 50;
+pub(crate) const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
 /// The right margin of the dot plot, in pixels. Dots with equal values form stacks that spill over to the right, and
@@ -22,7 +22,7 @@ const RIGHT_MARGIN: f64 = 9.0 * DOT;
 const MAX_STACK_HEIGHT: usize = 6;
 
 #[derive(Properties, PartialEq)]
-pub struct SeedsProps {
+pub(crate) struct SeedsProps {
     pub setting: String,
     /// The simulation to repeat with each random seed: its scenario and the user's actions, encoded as in a share link.
     pub session: String,
@@ -56,7 +56,7 @@ impl Reducible for Runs {
 }
 
 #[component]
-pub fn Seeds(props: &SeedsProps) -> Html {
+pub(crate) fn Seeds(props: &SeedsProps) -> Html {
     let lab = use_lab();
     let runs = use_reducer(Runs::default);
     let chosen = use_state(|| None::<usize>);

@@ -19,7 +19,7 @@ const SUGGESTIONS: [&str; 7] = [
 ];
 
 #[component]
-pub fn Vary() -> Html {
+pub(crate) fn Vary() -> Html {
     let lab = use_lab();
     let (input, error) = (use_node_ref(), use_state(|| None::<String>));
     let many = use_state(|| None::<(String, String)>);

@@ -34,7 +34,7 @@ pub(super) struct Geometry {
 }
 
 impl Geometry {
-    pub fn new(width: f64, props: &PictureProps) -> Self {
+    pub(crate) fn new(width: f64, props: &PictureProps) -> Self {
         let is_narrow = width < NARROW_PX;
         let (padding, head, fold) = if is_narrow { (6.0, 0.0, 30.0) } else { (16.0, 164.0, 50.0) };
         let least_fold = match () {
@@ -87,15 +87,15 @@ impl Geometry {
     }
 
     /// Returns the geometry of a chart, which has no actor beside it and so takes the sides too.
-    pub fn widened(&self) -> Self {
+    pub(crate) fn widened(&self) -> Self {
         Self { width: self.width + self.sides[0] + self.sides[1], ..*self }
     }
 
-    pub fn has_side(&self, is_left: bool) -> bool {
+    pub(crate) fn has_side(&self, is_left: bool) -> bool {
         self.sides[usize::from(!is_left)] > 0.0
     }
 
-    pub fn style(&self) -> String {
+    pub(crate) fn style(&self) -> String {
         let Self { columns, padding, head, before, after, sides: [left, right], .. } = self;
         format!(
             "--n:{columns};--pad:{padding}px;--head:{head}px;--before:{before}px;--after:{after}px;\
@@ -104,17 +104,17 @@ impl Geometry {
     }
 
     /// Returns the offset of the first column.
-    pub fn first(&self, axis: Axis) -> i64 {
+    pub(crate) fn first(&self, axis: Axis) -> i64 {
         if self.is_narrow { (axis.end - NARROW_COLUMNS).clamp(axis.first, axis.subject) } else { axis.first }
     }
 
     /// Returns the column of `offset` in `row`, which may lie outside the picture.
-    pub fn column(&self, row: &Row, offset: i64) -> i64 {
+    pub(crate) fn column(&self, row: &Row, offset: i64) -> i64 {
         offset - row.axis.map_or(0, |axis| self.first(axis))
     }
 
     /// Returns how many of `count` cards stand in one line. Several lines are filled evenly.
-    pub fn cards_in_line(&self, count: usize) -> usize {
+    pub(crate) fn cards_in_line(&self, count: usize) -> usize {
         let most = match () {
             () if !self.is_narrow => 6,
             () if count == 4 => 4,
@@ -123,12 +123,12 @@ impl Geometry {
         count.div_ceil(count.div_ceil(most).max(1)).max(1)
     }
 
-    pub fn column_width(&self) -> f64 {
+    pub(crate) fn column_width(&self) -> f64 {
         (self.width - 2.0 * self.padding - self.head - self.before - self.after) / self.columns as f64
     }
 
     /// Returns the distance of a column's left edge from the picture's. Half a column further is its middle.
-    pub fn x(&self, column: f64) -> f64 {
+    pub(crate) fn x(&self, column: f64) -> f64 {
         self.padding + self.head + self.before + column.clamp(-0.3, self.columns as f64 + 0.3) * self.column_width()
     }
 }

@@ -20,13 +20,13 @@ use super::storage;
 use crate::state::{context::use_lab, model, ui::Selection};
 
 #[derive(Properties, PartialEq)]
-pub struct BenchProps {
+pub(crate) struct BenchProps {
     pub view: Rc<ClusterView>,
     pub selection: Selection,
 }
 
 #[component]
-pub fn Bench(props: &BenchProps) -> Html {
+pub(crate) fn Bench(props: &BenchProps) -> Html {
     let lab = use_lab();
     match &props.selection {
         Selection::Partition(partition) => {

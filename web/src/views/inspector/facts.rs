@@ -10,14 +10,14 @@ use super::record;
 use crate::state::{model, ui::Selection};
 
 #[derive(Properties, PartialEq)]
-pub struct FactsProps {
+pub(crate) struct FactsProps {
     pub view: Rc<ClusterView>,
     pub selection: Selection,
     pub partition: TopicPartition,
 }
 
 #[component]
-pub fn Facts(props: &FactsProps) -> Html {
+pub(crate) fn Facts(props: &FactsProps) -> Html {
     let facts = match &props.selection {
         Selection::Node(id) => of_node(&props.view, *id),
         Selection::Partition(partition) => of_partition(&props.view, partition),

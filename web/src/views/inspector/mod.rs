@@ -19,7 +19,7 @@ use lab_runtime::trace::Names;
 use record::Journey;
 use state::State;
 use why::Why;
-pub use wire::Room as WireRoom;
+pub(crate) use wire::Room as WireRoom;
 use wire::Wire;
 use yew::prelude::*;
 
@@ -34,7 +34,7 @@ use crate::{
 };
 
 #[derive(Properties, PartialEq)]
-pub struct InspectorProps {
+pub(crate) struct InspectorProps {
     pub snapshot: Rc<Snapshot>,
     pub ui: Rc<Ui>,
 }
@@ -42,7 +42,7 @@ pub struct InspectorProps {
 const TABS: [(Tab, &str); 3] = [(Tab::State, "State"), (Tab::Why, "Why"), (Tab::Wire, "Wire")];
 
 #[component]
-pub fn Inspector(props: &InspectorProps) -> Html {
+pub(crate) fn Inspector(props: &InspectorProps) -> Html {
     let lab = use_lab();
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let title = match &ui.selection {
@@ -83,14 +83,14 @@ pub fn Inspector(props: &InspectorProps) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct TabsProps {
+pub(crate) struct TabsProps {
     pub tab: Tab,
 }
 
 /// Renders the State, Why and Wire tabs of the inspector, the panel with details of the selected item. Arrow keys move
 /// between tabs, as in the ARIA tabs pattern.
 #[component]
-pub fn Tabs(props: &TabsProps) -> Html {
+pub(crate) fn Tabs(props: &TabsProps) -> Html {
     let choose = use_choose();
     let select = |tab: Tab| {
         let choose = choose.clone();

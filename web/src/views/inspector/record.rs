@@ -14,13 +14,13 @@ use crate::state::{
 };
 
 #[derive(Properties, PartialEq)]
-pub struct JourneyProps {
+pub(crate) struct JourneyProps {
     pub snapshot: Rc<Snapshot>,
     pub record: RecordId,
 }
 
 #[component]
-pub fn Journey(props: &JourneyProps) -> Html {
+pub(crate) fn Journey(props: &JourneyProps) -> Html {
     let lab = use_lab();
     let (snapshot, id) = (&props.snapshot, &props.record);
     let stages = lab.history(|history| model::lifecycle(id, history.all(), |event| lab.event(event)));
@@ -85,7 +85,7 @@ fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
 
 /// Returns a record's offset, key, value and other details as (name, value) rows. If `view` does not include the
 /// record's content, returns only its offset and a row that says why the content is missing.
-pub fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
+pub(crate) fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
     let mut rows = vec![("offset", html! { id.offset })];
     let Some(found) = id.find(view) else {
         let is_held = !id.held(view).is_empty();

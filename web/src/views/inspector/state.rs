@@ -13,14 +13,14 @@ use super::storage;
 use crate::state::{model, ui::Selection};
 
 #[derive(Properties, PartialEq)]
-pub struct StateProps {
+pub(crate) struct StateProps {
     pub view: Rc<ClusterView>,
     pub selection: Selection,
     pub partition: TopicPartition,
 }
 
 #[component]
-pub fn State(props: &StateProps) -> Html {
+pub(crate) fn State(props: &StateProps) -> Html {
     let view = &props.view;
     match &props.selection {
         Selection::Node(id) => of_node(view, *id),
@@ -129,7 +129,7 @@ fn segments(r: &ReplicaView, h: &Headline) -> Html {
 
 /// Renders the conditions under which the partition's high watermark will advance, such as which in-sync followers must
 /// still fetch. Renders nothing if there is no leader or the high watermark is at the log end offset.
-pub fn high_watermark_conditions(h: &Headline, leader: Option<&ReplicaView>) -> Html {
+pub(crate) fn high_watermark_conditions(h: &Headline, leader: Option<&ReplicaView>) -> Html {
     let Some(r) = leader else { return Html::default() };
     if r.high_watermark >= r.log_end_offset || h.partition.leader < 0 {
         return Html::default();

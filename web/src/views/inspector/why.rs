@@ -26,13 +26,13 @@ use crate::{
 const CLAUSES: usize = 5;
 
 #[derive(Properties, PartialEq)]
-pub struct WhyProps {
+pub(crate) struct WhyProps {
     pub snapshot: Rc<Snapshot>,
     pub selection: Selection,
 }
 
 #[component]
-pub fn Why(props: &WhyProps) -> Html {
+pub(crate) fn Why(props: &WhyProps) -> Html {
     let lab = use_lab();
     let whole = use_state(|| false);
     if props.snapshot.hides_diagnosis() {
@@ -84,7 +84,7 @@ pub fn Why(props: &WhyProps) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct ClauseProps {
+pub(crate) struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
@@ -100,7 +100,7 @@ pub struct ClauseProps {
 /// Renders one event as an item in a list of causes or in a record's history. Clicking the item moves a simulation's
 /// playback to the time of the event.
 #[component]
-pub fn Clause(props: &ClauseProps) -> Html {
+pub(crate) fn Clause(props: &ClauseProps) -> Html {
     let (choose, lab) = (use_choose(), use_lab());
     let event = &props.event;
     let you = event.kind.is_action();

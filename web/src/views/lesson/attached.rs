@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 #[component]
-pub fn Attached() -> Html {
+pub(crate) fn Attached() -> Html {
     html! {
         <>
             <h2>{ "An attached cluster, polled once a second" }</h2>

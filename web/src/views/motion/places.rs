@@ -21,7 +21,7 @@ pub(crate) struct Bounds {
 
 impl Bounds {
     /// Returns the function that measures an element from the corner of `layer`.
-    pub fn within(layer: &Element) -> impl Fn(&Element) -> Self + use<> {
+    pub(crate) fn within(layer: &Element) -> impl Fn(&Element) -> Self + use<> {
         let origin = layer.get_bounding_client_rect();
         // A very large window zooms the page.
         let scale = f64::from(layer.client_width()) / origin.width().round().max(1.0);
@@ -34,11 +34,11 @@ impl Bounds {
         }
     }
 
-    pub fn x(&self) -> f64 {
+    pub(crate) fn x(&self) -> f64 {
         (self.left + self.right) / 2.0
     }
 
-    pub fn y(&self) -> f64 {
+    pub(crate) fn y(&self) -> f64 {
         (self.top + self.bottom) / 2.0
     }
 }
@@ -58,7 +58,7 @@ pub(super) struct Places {
 
 impl Places {
     /// Measures the places in the parent of `layer`. An element can have several names, separated by spaces.
-    pub fn measure(layer: &Element) -> Self {
+    pub(crate) fn measure(layer: &Element) -> Self {
         let measure = Bounds::within(layer);
         let mut places = Vec::new();
         for element in layer.parent_element().iter().flat_map(|parent| select(parent, "[data-place]")) {
@@ -88,12 +88,12 @@ impl Places {
         self.named.iter().filter(move |(it, _)| *it == name).map(|(_, bounds)| *bounds)
     }
 
-    pub fn get(&self, place: &Place) -> Option<Bounds> {
+    pub(crate) fn get(&self, place: &Place) -> Option<Bounds> {
         self.all(place).next()
     }
 
     /// Returns the box of `place` on the map, or of the part that stands for it there.
-    pub fn on_map(&self, place: &Place) -> Option<Bounds> {
+    pub(crate) fn on_map(&self, place: &Place) -> Option<Bounds> {
         self.get(place).or_else(|| match place {
             Place::Replica(partition, _) => self.get(&Place::Partition(partition.clone())),
             // Only a real cluster has the stand-in, and there a card with the same ID can be another program's.
@@ -104,7 +104,7 @@ impl Places {
     }
 
     /// Returns the last box of a client. For an application, that is its entry in its group if there is one.
-    pub fn consumer(&self, place: &Place) -> Option<Bounds> {
+    pub(crate) fn consumer(&self, place: &Place) -> Option<Bounds> {
         self.all(place).next_back().or_else(|| self.get(&Place::OtherConsumers))
     }
 }

@@ -84,23 +84,23 @@ impl Route {
         Self(points)
     }
 
-    pub fn reversed(mut self) -> Self {
+    pub(crate) fn reversed(mut self) -> Self {
         self.0.reverse();
         self
     }
 
     /// Returns the wire that has moved the `share` of the way to `other`.
-    pub fn towards(&self, other: &Self, share: f64) -> Self {
+    pub(crate) fn towards(&self, other: &Self, share: f64) -> Self {
         let point = |route: &Self, index: usize| route.0[index.min(route.0.len() - 1)];
         Self((0..self.0.len().max(other.0.len())).map(|i| mix(point(self, i), point(other, i), share)).collect())
     }
 
-    pub fn length(&self) -> f64 {
+    pub(crate) fn length(&self) -> f64 {
         self.0.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
     }
 
     /// Returns the point at the `share` of the wire's length.
-    pub fn at(&self, share: f64) -> Point {
+    pub(crate) fn at(&self, share: f64) -> Point {
         let mut left = self.length() * share.max(0.0);
         for pair in self.0.windows(2) {
             let length = distance(pair[0], pair[1]);
@@ -112,7 +112,7 @@ impl Route {
         self.0[self.0.len() - 1]
     }
 
-    pub fn path(&self) -> String {
+    pub(crate) fn path(&self) -> String {
         let mut path = String::from("M");
         for (x, y) in &self.0 {
             let _ = write!(path, "{} {} ", (x * 10.0).round() / 10.0, (y * 10.0).round() / 10.0);
@@ -121,7 +121,7 @@ impl Route {
     }
 
     /// Returns the triangle at the wire's end.
-    pub fn arrowhead(&self) -> Self {
+    pub(crate) fn arrowhead(&self) -> Self {
         let tip = self.at(1.0);
         let base = self.at(1.0 - 6.0 / self.length().max(6.0));
         let side = ((tip.1 - base.1) * 0.7, (base.0 - tip.0) * 0.7);

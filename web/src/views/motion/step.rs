@@ -55,7 +55,7 @@ enum Course {
 }
 
 impl<'a> StepWires<'a> {
-    pub fn new(surroundings: &'a Surroundings, places: &'a Places, width: f64) -> Self {
+    pub(crate) fn new(surroundings: &'a Surroundings, places: &'a Places, width: f64) -> Self {
         let mut step_wires = Self { surroundings, places, width, laid: Vec::new() };
         step_wires.laid = surroundings.links.iter().map(|link| step_wires.lay(link)).collect();
         step_wires
@@ -160,7 +160,7 @@ impl<'a> StepWires<'a> {
         Some(Route(vec![(x, start), (x, end)]))
     }
 
-    pub fn wires(&self) -> Html {
+    pub(crate) fn wires(&self) -> Html {
         let wire = |(link, course): (&Link, &Option<Course>)| {
             let (Course::Carrying(route) | Course::Upright(route)) = course.as_ref()?;
             let kind = match link.kind {
@@ -183,7 +183,7 @@ impl<'a> StepWires<'a> {
         self.surroundings.links.iter().zip(&self.laid).filter_map(wire).collect()
     }
 
-    pub fn areas(&self) -> Html {
+    pub(crate) fn areas(&self) -> Html {
         self.surroundings.links.iter().filter_map(|link| self.area(link)).chain(self.cuts()).collect()
     }
 
@@ -217,7 +217,7 @@ impl<'a> StepWires<'a> {
     }
 
     /// Returns the way of `flight`: the wires that carry it, and straight lines before, between and after them.
-    pub fn route(&self, flight: &Flight) -> Option<Route> {
+    pub(crate) fn route(&self, flight: &Flight) -> Option<Route> {
         let whole = |place: &Place| {
             if let Place::Row(row, _) = place { self.places.get(&Place::Row(row.clone(), Spot::Whole)) } else { None }
         };
@@ -262,7 +262,7 @@ impl<'a> StepWires<'a> {
 
     /// Returns the share of its way that `flight` has covered. Of two copies of a record, the farther leaves first, so
     /// that it passes an empty slot and does not seem to come from there.
-    pub fn progress(&self, frame: &Frame, flight: &Flight, share: f64) -> f64 {
+    pub(crate) fn progress(&self, frame: &Frame, flight: &Flight, share: f64) -> f64 {
         let distance = |it: &Flight| Some((self.places.get(&it.to)?.y() - self.places.get(&it.from)?.y()).abs());
         let is_copy = |it: &&Flight| it.transfer.channel == Channel::Replicate && it.from == flight.from;
         let others = Vec::from_iter(frame.travelling().filter(is_copy).filter(|it| *it != flight).map(distance));
@@ -276,7 +276,7 @@ impl<'a> StepWires<'a> {
     }
 
     /// Draws as many countdowns as fit into the free space above the rows, where they cover nothing.
-    pub fn countdowns(&self, countdowns: &[Countdown]) -> Html {
+    pub(crate) fn countdowns(&self, countdowns: &[Countdown]) -> Html {
         let (left, free, y) =
             self.places.get(&COUNTDOWN).map_or((0.0, self.width, 0.0), |it| (it.left, it.right - it.left, it.y()));
         let mut shown = Vec::from_iter(countdowns);

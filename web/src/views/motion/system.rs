@@ -60,7 +60,7 @@ pub(super) struct SystemWires<'a> {
 }
 
 impl<'a> SystemWires<'a> {
-    pub fn new(system: &'a System, places: &'a Places, frame: &Frame, arrangement: Arrangement) -> Self {
+    pub(crate) fn new(system: &'a System, places: &'a Places, frame: &Frame, arrangement: Arrangement) -> Self {
         let mut this = Self { system, places, arrangement, routes: Vec::new() };
         let ends: Vec<Option<[End; 2]>> = (0..system.wires.len()).map(|wire| this.ends(wire, frame)).collect();
         this.routes = (0..ends.len()).map(|wire| this.lay(wire, &ends)).collect();
@@ -123,7 +123,7 @@ impl<'a> SystemWires<'a> {
     }
 
     /// Returns the way of `flight`: its wire, and within a data store the stretch to or from its slot.
-    pub fn route(&self, flight: &Flight) -> Option<Route> {
+    pub(crate) fn route(&self, flight: &Flight) -> Option<Route> {
         let (index, is_reversed) = self.system.wire_of(flight)?;
         let wire = &self.system.wires[index];
         let mut route = self.routes[index].clone()?;
@@ -144,7 +144,7 @@ impl<'a> SystemWires<'a> {
         Some(if is_reversed { route.reversed() } else { route })
     }
 
-    pub fn draw(&self) -> Html {
+    pub(crate) fn draw(&self) -> Html {
         let laid = self.system.wires.iter().zip(&self.routes).filter_map(|(wire, route)| Some((wire, route.as_ref()?)));
         let wires = laid.map(|(wire, route)| {
             let kind = if self.system.actors.iter().any(|it| it.name == wire.from) { "is-write" } else { "is-read" };

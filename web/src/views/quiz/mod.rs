@@ -18,7 +18,7 @@ mod words;
 pub(crate) use aftermath::aftermath;
 pub(crate) use cluster::ClusterQuestion;
 use lab_lessons::questions::{quiz::Question, reply::Kind};
-pub use offered::Questions;
+pub(crate) use offered::Questions;
 pub(crate) use panel::{QuestionPanel, button};
 pub(crate) use verdict::step_status;
 use wasm_bindgen::JsCast;

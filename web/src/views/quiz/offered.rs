@@ -41,7 +41,7 @@ pub(super) fn Waiting(props: &WaitingProps) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct QuestionsProps {
+pub(crate) struct QuestionsProps {
     pub questions: Vec<Offered>,
     /// The name of the quiz question that is being shown to the learner, or `None` if there is none.
     pub active: Option<String>,
@@ -50,7 +50,7 @@ pub struct QuestionsProps {
 /// Renders one button per concept that the lesson's optional quiz questions cover. Each press asks the next question on
 /// that concept. Questions that cannot be asked yet are listed by concept, with the reason.
 #[component]
-pub fn Questions(props: &QuestionsProps) -> Html {
+pub(crate) fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();
     let focus = use_focus_soon();
     let (now, later): (Vec<&Offered>, Vec<&Offered>) = props.questions.iter().partition(|q| q.not_now.is_none());

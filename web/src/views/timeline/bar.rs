@@ -16,19 +16,19 @@ use crate::{
 };
 
 #[derive(Properties, PartialEq)]
-pub struct BarProps {
+pub(crate) struct BarProps {
     pub snapshot: Rc<Snapshot>,
 }
 
 /// Returns the text that screen readers announce for the timeline's slider. It gives the playback position as a time
 /// and as an event number, as in "12.431 seconds, event 214 of 226".
-pub fn slider_text(s: &Snapshot) -> String {
+pub(crate) fn slider_text(s: &Snapshot) -> String {
     let ms = s.now.as_ms();
     format!("{}.{:03} seconds, event {} of {}", ms / 1000, ms % 1000, s.position.0, s.position.1)
 }
 
 #[component]
-pub fn Bar(props: &BarProps) -> Html {
+pub(crate) fn Bar(props: &BarProps) -> Html {
     let lab = use_lab();
     let s = &props.snapshot;
     let live = s.no_rewind.is_some();
@@ -68,14 +68,14 @@ pub fn Bar(props: &BarProps) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct TransportProps {
+pub(crate) struct TransportProps {
     pub playing: bool,
     /// Whether the page shows a real cluster instead of a simulated one. If so, the playback buttons are disabled.
     pub live: bool,
 }
 
 #[component]
-pub fn TransportButtons(props: &TransportProps) -> Html {
+pub(crate) fn TransportButtons(props: &TransportProps) -> Html {
     let lab = use_lab();
     let step = |label: &'static str, icon: &'static str, step: Step, key: &'static str| {
         let lab = lab.clone();

@@ -17,7 +17,7 @@ use crate::{
 const ROW: f64 = 24.0;
 
 #[derive(Properties, PartialEq)]
-pub struct BranchesProps {
+pub(crate) struct BranchesProps {
     pub branches: Rc<Vec<Branch>>,
     pub scale: Rc<Scale>,
     pub width: f64,
@@ -27,7 +27,7 @@ pub struct BranchesProps {
 /// alternative history, created by forking the simulation at some point in time. Clicking a branch's name shows that
 /// branch. Renders nothing if there is only one branch.
 #[component]
-pub fn Branches(props: &BranchesProps) -> Html {
+pub(crate) fn Branches(props: &BranchesProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let branches = &props.branches;
     if branches.len() < 2 {

@@ -17,7 +17,7 @@ use super::{
 use crate::state::{context::use_lab, lab::Baseline, model};
 
 #[derive(Properties, PartialEq)]
-pub struct MarksProps {
+pub(crate) struct MarksProps {
     /// A counter that changes whenever the event history does (`EventHistory::version`). Its only purpose is to make
     /// the timeline render again.
     pub history_version: u64,
@@ -43,14 +43,14 @@ pub struct MarksProps {
 /// The data for a partition's ISR row on the timeline: the ISR's members, `min.insync.replicas` and the number of
 /// replicas.
 #[derive(Default, PartialEq)]
-pub struct Isr {
+pub(crate) struct Isr {
     members: Vec<NodeId>,
     min: usize,
     replicas: usize,
 }
 
 impl Isr {
-    pub fn of(p: &PartitionView) -> Self {
+    pub(crate) fn of(p: &PartitionView) -> Self {
         Self { members: p.isr.clone(), min: p.min_insync_replicas.max(0) as usize, replicas: p.replicas.len() }
     }
 }
@@ -68,7 +68,7 @@ const FOUR: Rows = Rows { leader: 31.0, isr: 51.0, group: 0.0, clients: 71.0 };
 const FIVE: Rows = Rows { leader: 28.0, isr: 44.0, group: 60.0, clients: 75.0 };
 
 #[component]
-pub fn Marks(props: &MarksProps) -> Html {
+pub(crate) fn Marks(props: &MarksProps) -> Html {
     let lab = use_lab();
     let scale = &props.scale;
     let rows = if props.group.is_some() { FIVE } else { FOUR };

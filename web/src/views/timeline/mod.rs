@@ -25,11 +25,11 @@ use branches::Branches;
 use lanes::{Isr, Marks};
 
 /// The x position in pixels at which the timeline's time axis and event rows begin.
-pub const LEFT: f64 = 104.0;
+pub(crate) const LEFT: f64 = 104.0;
 const RIGHT: f64 = 16.0;
 
 #[derive(Properties, PartialEq)]
-pub struct TimelineProps {
+pub(crate) struct TimelineProps {
     pub snapshot: Rc<Snapshot>,
     pub partition: TopicPartition,
     /// Whether the timeline has the Play button and the slider. False beside a playback bar, which has them.
@@ -38,7 +38,7 @@ pub struct TimelineProps {
 }
 
 #[component]
-pub fn Timeline(props: &TimelineProps) -> Html {
+pub(crate) fn Timeline(props: &TimelineProps) -> Html {
     let lab = use_lab();
     let snapshot = &props.snapshot;
     let area = use_node_ref();
@@ -74,14 +74,14 @@ pub fn Timeline(props: &TimelineProps) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct SliderProps {
+pub(crate) struct SliderProps {
     pub snapshot: Rc<Snapshot>,
 }
 
 /// The slider with which keyboard and screen reader users move the playback position. It ignores mouse and touch input,
 /// because its linear scale does not match the drawn timeline, which handles that input instead.
 #[component]
-pub fn Slider(props: &SliderProps) -> Html {
+pub(crate) fn Slider(props: &SliderProps) -> Html {
     let lab = use_lab();
     let s = &props.snapshot;
     let oninput = Callback::from(move |event: InputEvent| {

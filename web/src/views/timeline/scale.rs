@@ -16,7 +16,7 @@ const MOST_NOTABLE: f64 = 14.0;
 const LONGEST_US: u64 = 180_000_000;
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Scale {
+pub(crate) struct Scale {
     left: f64,
     start: u64,
     slice: u64,
@@ -30,21 +30,21 @@ pub struct Scale {
 }
 
 /// Returns the approximate width of a timeline label in pixels.
-pub fn width(text: &str) -> f64 {
+pub(crate) fn width(text: &str) -> f64 {
     text.len() as f64 * 6.2
 }
 
 impl Scale {
     /// Returns the label of an idle period that the time axis compresses: its duration and the compression factor, such
     /// as `35.4 s, ×10`.
-    pub fn folded((from, to): (Time, Time)) -> String {
+    pub(crate) fn folded((from, to): (Time, Time)) -> String {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
     /// Returns the time at the right end of the axis. Normally this is `head`, the latest time reached, rounded up to a
     /// half second so that the axis does not move on every frame. It is earlier if the playback position `now` would
     /// otherwise be out of view.
-    pub fn end(now: Time, head: Time) -> Time {
+    pub(crate) fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {
             return Time(end);
@@ -53,11 +53,11 @@ impl Scale {
     }
 
     /// Returns the part of `events`, which must be in time order, that falls within the time range shown on the axis.
-    pub fn within<'a>(&self, events: &'a [Event]) -> &'a [Event] {
+    pub(crate) fn within<'a>(&self, events: &'a [Event]) -> &'a [Event] {
         between(events, self.start, self.start + (self.edges.len() as u64 - 1) * self.slice)
     }
 
-    pub fn new(events: &[Event], from: Time, end: Time, left: f64, right: f64) -> Self {
+    pub(crate) fn new(events: &[Event], from: Time, end: Time, left: f64, right: f64) -> Self {
         let start = from.0.max(end.0.saturating_sub(LONGEST_US)).min(end.0);
         let events = between(events, start, end.0);
         let slice = SLICE_US.max((end.0 - start) / 4000);
@@ -97,11 +97,11 @@ impl Scale {
         Self { ticks: scale.find_ticks(), ..scale }
     }
 
-    pub fn right(&self) -> f64 {
+    pub(crate) fn right(&self) -> f64 {
         *self.edges.last().expect("an axis has edges")
     }
 
-    pub fn x(&self, at: Time) -> f64 {
+    pub(crate) fn x(&self, at: Time) -> f64 {
         let since = at.0.saturating_sub(self.start);
         let index = ((since / self.slice) as usize).min(self.edges.len() - 2);
         let inside = since as f64 / self.slice as f64 - index as f64;
@@ -109,7 +109,7 @@ impl Scale {
         a + (b - a) * inside.clamp(0.0, 1.0)
     }
 
-    pub fn time(&self, x: f64) -> Time {
+    pub(crate) fn time(&self, x: f64) -> Time {
         let x = x.clamp(self.left, self.right());
         let index = self.edges.partition_point(|edge| *edge <= x).clamp(1, self.edges.len() - 1) - 1;
         let (a, b) = (self.edges[index], self.edges[index + 1]);
@@ -153,7 +153,7 @@ fn between(events: &[Event], from_us: u64, to_us: u64) -> &[Event] {
 
 /// Whether `event` is a producer's batch retry. Retries can recur for many seconds, so the timeline does not widen its
 /// axis around them as it does around other notable events.
-pub fn is_repeated(event: &Event) -> bool {
+pub(crate) fn is_repeated(event: &Event) -> bool {
     matches!(event.kind, lab_runtime::trace::EventKind::BatchRetried { .. })
 }
 

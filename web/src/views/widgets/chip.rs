@@ -7,7 +7,7 @@ use yew::prelude::*;
 use crate::state::model::{Family, api_mark};
 
 #[derive(Properties, PartialEq, Clone)]
-pub struct ChipProps {
+pub(crate) struct ChipProps {
     pub api_key: i16,
     pub response: bool,
     pub records: u32,
@@ -26,7 +26,7 @@ pub struct ChipProps {
 /// Draws a request or response as a small SVG marker centred on (`x`, `y`). The marker shows the API's two-letter label
 /// and the record count, if any.
 #[component]
-pub fn Chip(props: &ChipProps) -> Html {
+pub(crate) fn Chip(props: &ChipProps) -> Html {
     let (letters, family) = api_mark(props.api_key);
     let width: f64 = if props.records > 0 { 34.0 } else { 22.0 };
     let half = width / 2.0;

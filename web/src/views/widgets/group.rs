@@ -20,7 +20,7 @@ use crate::state::{
 };
 
 /// Renders a group's lag status, with the CSS class `warning` unless it is OK.
-pub fn status(status: LagStatus, class: &'static str, warning: &'static str) -> Html {
+pub(crate) fn status(status: LagStatus, class: &'static str, warning: &'static str) -> Html {
     let title = match status {
         LagStatus::Ok => "The lag is not growing",
         LagStatus::Warning => "The group commits offsets, but its lag keeps growing",
@@ -38,7 +38,7 @@ pub(crate) fn epoch(group: &Group) -> String {
 
 /// Returns the group's accessible description, such as `Stable, generation 7, coordinator broker 3, lag 5, 2 members,
 /// no consumer reads orders-1`.
-pub fn description(group: &Group) -> String {
+pub(crate) fn description(group: &Group) -> String {
     let mut words = vec![group.state.name().to_owned(), epoch(group)];
     words.extend(group.assignment_epoch.map(|epoch| format!("assignment epoch {epoch}")));
     words.extend(match group.group_type {
@@ -58,14 +58,14 @@ pub fn description(group: &Group) -> String {
 }
 
 /// Formats a consumer lag. `None` means that no offset is committed, and is shown as `–`, as in Kafka's tools.
-pub fn count(lag: Option<i64>) -> String {
+pub(crate) fn count(lag: Option<i64>) -> String {
     lag.map_or_else(|| "–".into(), |lag| lag.to_string())
 }
 
 /// Returns the consumer groups to display. They are built from the cluster state in `snapshot`, and from the events up
 /// to the snapshot's playback position.
 #[hook]
-pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
+pub(crate) fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
     let lab = use_lab();
     let mut groups = lab.history(|history| groups(&snapshot.view, history.until(snapshot.now)));
     if snapshot.hides_diagnosis() {
@@ -85,7 +85,7 @@ pub(crate) fn highlighted_first(mut groups: Vec<Group>, view: &ClusterView, high
 }
 
 /// Returns the member's accessible description, such as `reads orders-0, orders-1, lag 4`.
-pub fn member_description(member: &Member) -> String {
+pub(crate) fn member_description(member: &Member) -> String {
     let lag = count(lag(&member.shares));
     let reads =
         (!member.shares.is_empty()).then(|| format!("reads {}, lag {lag}", list(&member.shares).replace(',', ", ")));

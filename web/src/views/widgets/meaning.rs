@@ -75,26 +75,26 @@ const IN_BATCH: [(&str, &str); 14] = [
 
 /// Returns the description of the protocol field at `path`, such as `topics[0].partitions[2].fetch_offset`. Returns
 /// `None` if the field has no description.
-pub fn of(path: &str) -> Option<&'static str> {
+pub(crate) fn of(path: &str) -> Option<&'static str> {
     let leaf = leaf(path);
     let of_batch = IN_BATCH.iter().filter(|_| path.contains("batch["));
     MEANINGS.iter().chain(of_batch).find(|(name, _)| *name == leaf).map(|(_, sentence)| *sentence)
 }
 
 /// Returns the last component of a path: `fetch_offset` for `topics[0].partitions[2].fetch_offset`.
-pub fn leaf(path: &str) -> &str {
+pub(crate) fn leaf(path: &str) -> &str {
     path.rsplit('.').next().unwrap_or(path)
 }
 
 /// Returns a protocol field's path without its last component: `topics[0]` for `topics[0].name`. Returns the string
 /// `"message"` for a top-level field.
-pub fn parent(path: &str) -> &str {
+pub(crate) fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("message", |(parent, _)| parent)
 }
 
 /// Returns the importance of the protocol field at `path`, or 0 if it has no description. The side-by-side view of a
 /// request and its response starts with the most important field of each highlighted.
-pub fn weight(path: &str) -> usize {
+pub(crate) fn weight(path: &str) -> usize {
     let leaf = leaf(path);
     MEANINGS.iter().position(|(name, _)| *name == leaf).map_or(0, |at| MEANINGS.len() - at)
 }

@@ -49,7 +49,7 @@ pub(crate) fn brokers(view: &ClusterView, headlines: &[Headline], drawn: &[NodeI
 }
 
 #[derive(Properties, PartialEq)]
-pub struct WholeProps {
+pub(crate) struct WholeProps {
     pub snapshot: Rc<Snapshot>,
     /// The brokers that the picture describes itself.
     #[prop_or_default]
@@ -60,7 +60,7 @@ pub struct WholeProps {
 
 /// Describes the partitions for screen readers, and the brokers and groups that the picture does not.
 #[component]
-pub fn WholeMirror(props: &WholeProps) -> Html {
+pub(crate) fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;
     let headlines = model::headlines(view);
     let groups = html! { if props.has_groups { <Groups snapshot={props.snapshot.clone()} /> } };

@@ -47,7 +47,7 @@ pub(crate) fn unbroken(button: Html, suffix: &str) -> Html {
 }
 
 /// Renders a message with its bold and code spans, but no glossary links.
-pub fn filled(text: &str) -> Html {
+pub(crate) fn filled(text: &str) -> Html {
     styled(inline(text))
 }
 

@@ -64,7 +64,7 @@ impl Try {
 
 impl FreeStep {
     /// Whether the knobs are those of the latest try.
-    pub fn is_tried(&self) -> bool {
+    pub(crate) fn is_tried(&self) -> bool {
         self.tries.last().is_some_and(|last| last.knobs == self.knobs)
     }
 }

@@ -32,11 +32,11 @@ pub(super) struct ScriptDriver {
 }
 
 impl ScriptDriver {
-    pub fn print(&self, line: String) {
+    pub(crate) fn print(&self, line: String) {
         self.output.borrow_mut().push(line);
     }
 
-    pub fn next_wakeup(&self) -> Option<Wakeup> {
+    pub(crate) fn next_wakeup(&self) -> Option<Wakeup> {
         self.wakeups.borrow_mut().pop_front()
     }
 

@@ -58,7 +58,7 @@ pub(super) struct Ruler<'a> {
 }
 
 impl<'a> Ruler<'a> {
-    pub fn new(picture: &'a Element) -> Self {
+    pub(crate) fn new(picture: &'a Element) -> Self {
         let origin = picture.get_bounding_client_rect();
         let scale = f64::from(picture.client_width()) / origin.width().round().max(1.0);
         Self { picture, origin, scale, range: Range::new() }
@@ -73,7 +73,7 @@ impl<'a> Ruler<'a> {
         rect(x, y, (it.width() * self.scale).round(), (it.height() * self.scale).round())
     }
 
-    pub fn element(&self, element: &Element) -> Rect {
+    pub(crate) fn element(&self, element: &Element) -> Rect {
         self.local(&element.get_bounding_client_rect())
     }
 
@@ -83,7 +83,7 @@ impl<'a> Ruler<'a> {
     }
 
     /// Returns the box around the drawn elements with these `names`, and the name of their part if they are one.
-    pub fn subject(&self, names: &[String]) -> Option<(Rect, Option<String>)> {
+    pub(crate) fn subject(&self, names: &[String]) -> Option<(Rect, Option<String>)> {
         let candidates = select(self.picture, "[data-subject], .sc-scene [data-part]");
         let find = |name: &String| {
             let is_it = |it: &&Element| {
@@ -100,7 +100,7 @@ impl<'a> Ruler<'a> {
     }
 
     /// Returns the sizes that the element `note` has with its text in one line, and in more.
-    pub fn sizes(&self, note: &Element) -> Option<Vec<(f64, f64)>> {
+    pub(crate) fn sizes(&self, note: &Element) -> Option<Vec<(f64, f64)>> {
         let probe: Element = note.clone_node_with_deep(true).ok()?.dyn_into().ok()?;
         probe.query_selector("cite").ok()?.iter().for_each(Element::remove);
         let words = probe.query_selector("span").ok()??;
@@ -125,7 +125,7 @@ impl<'a> Ruler<'a> {
 
     /// Returns what is in the way. That includes the height by which the element `list` has grown for its callouts, because
     /// it would shrink again under one that left it.
-    pub fn obstacles(&self, list: &Element) -> Obstacles {
+    pub(crate) fn obstacles(&self, list: &Element) -> Obstacles {
         let style = gloo::utils::window().get_computed_style(list).ok().flatten();
         let least = style.and_then(|it| it.get_property_value("min-height").ok()?.strip_suffix("px")?.parse().ok());
         let line = self.element(list);

@@ -56,14 +56,14 @@ pub(super) struct PlacementContext<'a> {
 
 impl Placement {
     /// Returns the boxes that later callouts must avoid.
-    pub fn boxes(self) -> impl Iterator<Item = Rect> {
+    pub(crate) fn boxes(self) -> impl Iterator<Item = Rect> {
         [self.frame].into_iter().chain(self.line.map(|line| grown(span(line), THIN_PX)))
     }
 }
 
 impl<'a> PlacementContext<'a> {
     /// The boxes `taken` are those of other callouts.
-    pub fn new(obstacles: &'a Obstacles, subject: Rect, taken: &[Rect]) -> Self {
+    pub(crate) fn new(obstacles: &'a Obstacles, subject: Rect, taken: &[Rect]) -> Self {
         let mut site = Self { obstacles, subject, around: Vec::new(), inside: taken.to_vec(), others: taken.to_vec() };
         for &it in &obstacles.boxes {
             match (contains(grown(it, SLACK_PX), subject), contains(grown(subject, SLACK_PX), it)) {
@@ -76,7 +76,7 @@ impl<'a> PlacementContext<'a> {
         site
     }
 
-    pub fn allows(&self, Placement { frame, line }: Placement) -> bool {
+    pub(crate) fn allows(&self, Placement { frame, line }: Placement) -> bool {
         let is_clear = |boxes: &[Rect]| !boxes.iter().any(|it| overlaps(*it, grown(frame, BOX_CLEARANCE_PX)));
         let near = grown(frame, WIRE_CLEARANCE_PX);
 
@@ -94,7 +94,7 @@ impl<'a> PlacementContext<'a> {
 
     /// Returns the best place for a callout that can have these `sizes`, the widest first. The bracket of a callout that
     /// `is_bracket` lies above or below its subject.
-    pub fn best(&self, sizes: &[(f64, f64)], is_bracket: bool) -> Option<Placement> {
+    pub(crate) fn best(&self, sizes: &[(f64, f64)], is_bracket: bool) -> Option<Placement> {
         let mut best: Option<(f64, Placement)> = None;
         for (wraps, &size) in (0..).zip(sizes) {
             let base = WRAPPING_COST * f64::from(wraps);

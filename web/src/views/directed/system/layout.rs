@@ -35,7 +35,7 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    pub fn new(system: &System, width: f64, is_on_map: bool) -> Self {
+    pub(crate) fn new(system: &System, width: f64, is_on_map: bool) -> Self {
         let data_stores = system.data_stores.len();
         let small =
             system.data_stores.iter().filter(|it| it.is_minor || matches!(it.contents, Contents::Rows(_))).count();
@@ -60,14 +60,14 @@ impl Layout {
         Self { arrangement, log_px, small_px, log_lines, table_rows }
     }
 
-    pub fn style(&self) -> String {
+    pub(crate) fn style(&self) -> String {
         format!(
             "--log:{:.0}px;--small:{:.0}px;--name:{NAME_PX}px;--lines:{}",
             self.log_px, self.small_px, self.log_lines
         )
     }
 
-    pub fn tile_px(&self, tile: &Tile) -> f64 {
+    pub(crate) fn tile_px(&self, tile: &Tile) -> f64 {
         let (font_px, least) = if self.arrangement == Arrangement::Lists { (13.0, 40.0) } else { (14.0, 54.0) };
         let key_px = text_width(tile.key.as_deref().unwrap_or_default(), 13.0).min(2.0 * least);
         let ems = tile.value.chars().map(|letter| match letter {
@@ -79,7 +79,7 @@ impl Layout {
     }
 
     /// Returns the number of the oldest records of `data_store` that do not fit.
-    pub fn folded(&self, data_store: &DataStore) -> usize {
+    pub(crate) fn folded(&self, data_store: &DataStore) -> usize {
         let Contents::Records(records, _) = &data_store.contents else { return 0 };
         let log_px = match self.arrangement {
             Arrangement::Lists => {
@@ -98,7 +98,7 @@ impl Layout {
         records.len().saturating_sub(records.iter().rev().take_while(fits).count().max(1))
     }
 
-    pub fn record_px(&self, record: &Stored) -> f64 {
+    pub(crate) fn record_px(&self, record: &Stored) -> f64 {
         self.tile_px(&record.tile).max(text_width(&record.remark, 12.5).round())
     }
 }

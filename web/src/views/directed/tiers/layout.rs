@@ -48,13 +48,13 @@ impl Holder {
     }
 
     /// Returns the slot at `index`, or the nearest one.
-    pub fn slot(&self, index: i64) -> Rect {
+    pub(crate) fn slot(&self, index: i64) -> Rect {
         self.slots.get(index.max(0) as usize).or(self.slots.last()).copied().unwrap_or(self.frame)
     }
 }
 
 impl Layout {
-    pub fn new(tiers: &Tiers, width: f64) -> Self {
+    pub(crate) fn new(tiers: &Tiers, width: f64) -> Self {
         let width = width.clamp(280.0, MAX_WIDTH_PX);
         let mut layout = Self { width, is_compact: width < COMPACT_PX, ..Self::default() };
         match (tiers.logs.len() > 1, layout.is_compact) {
@@ -67,7 +67,7 @@ impl Layout {
     }
 
     /// Returns the first value in a wide picture, and the second in a compact one.
-    pub fn pick<T>(&self, wide: T, compact: T) -> T {
+    pub(crate) fn pick<T>(&self, wide: T, compact: T) -> T {
         if self.is_compact { compact } else { wide }
     }
 

@@ -24,7 +24,7 @@ pub(super) enum End {
 }
 
 impl End {
-    pub fn of(self, stream: &Stream) -> usize {
+    pub(crate) fn of(self, stream: &Stream) -> usize {
         match self {
             Self::Sender => stream.from,
             Self::Receiver => stream.to,
@@ -34,7 +34,7 @@ impl End {
 
 impl Layout<'_> {
     /// Returns the height that the row needs.
-    pub fn least_height(&self) -> f64 {
+    pub(crate) fn least_height(&self) -> f64 {
         if self.is_narrow {
             (0..self.stages()).map(|stage| self.depth(stage) + 40.0 * self.gap_share(stage)).sum()
         } else {
@@ -43,7 +43,7 @@ impl Layout<'_> {
     }
 
     /// Returns where the actors of `stage` begin and end along the flow.
-    pub fn span(&self, stage: usize) -> (f64, f64) {
+    pub(crate) fn span(&self, stage: usize) -> (f64, f64) {
         let free = self.length - (0..self.stages()).map(|it| self.depth(it)).sum::<f64>();
         let unit = free / (0..self.stages()).map(|it| self.gap_share(it)).sum::<f64>().max(1.0);
         let start: f64 = (0..stage).map(|it| self.depth(it) + unit * self.gap_share(it)).sum();
@@ -51,14 +51,14 @@ impl Layout<'_> {
     }
 
     /// Returns the middle and the size of the space that a endpoint has across the flow.
-    pub fn lane(&self, endpoint: usize) -> (f64, f64) {
+    pub(crate) fn lane(&self, endpoint: usize) -> (f64, f64) {
         let stage = self.traffic.endpoints[endpoint].stage;
         let before = self.traffic.endpoints[..endpoint].iter().filter(|it| it.stage == stage).count();
         let size = self.breadth / self.in_stage(stage).count() as f64;
         ((before as f64 + 0.5) * size, size)
     }
 
-    pub fn thickness(&self, rate: i64) -> f64 {
+    pub(crate) fn thickness(&self, rate: i64) -> f64 {
         let lane = self.breadth / self.most_in_stage() as f64;
         let full = if self.is_narrow { lane * 0.36 } else { (lane - 44.0).max(lane * 0.4) };
         // A rate beyond the scale is drawn just wider than the widest, so that it stays in its lane.
@@ -66,7 +66,7 @@ impl Layout<'_> {
     }
 
     /// Returns the middle of a stream at one `end`, where it lies beside the other streams of that endpoint.
-    pub fn port(&self, stream: usize, end: End) -> f64 {
+    pub(crate) fn port(&self, stream: usize, end: End) -> f64 {
         let streams = &self.traffic.streams;
         let endpoint = end.of(&streams[stream]);
         let bundle = |streams: &[Stream]| -> f64 {
@@ -76,12 +76,12 @@ impl Layout<'_> {
     }
 
     /// Returns the end at which the streams of a gap are farthest apart, and so have space for labels.
-    pub fn open_end(&self, stream: &Stream) -> End {
+    pub(crate) fn open_end(&self, stream: &Stream) -> End {
         if self.lane(stream.to).1 <= self.lane(stream.from).1 { End::Receiver } else { End::Sender }
     }
 
     /// Converts a position along and across the flow to `x` and `y`.
-    pub fn point(&self, along: f64, across: f64) -> (f64, f64) {
+    pub(crate) fn point(&self, along: f64, across: f64) -> (f64, f64) {
         if self.is_narrow { (across, along) } else { (along, across) }
     }
 

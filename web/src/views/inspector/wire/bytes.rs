@@ -19,7 +19,7 @@ const MAX_BYTES: usize = 4096;
 const MAX_FIELDS: usize = 400;
 
 #[derive(Properties, PartialEq)]
-pub struct BytesProps {
+pub(crate) struct BytesProps {
     pub bytes: Bytes,
     pub facts: FrameFacts,
     /// The number of bytes per row of the hex dump.
@@ -31,7 +31,7 @@ pub struct BytesProps {
 }
 
 #[component]
-pub fn BytesOf(props: &BytesProps) -> Html {
+pub(crate) fn BytesOf(props: &BytesProps) -> Html {
     let notes = use_memo(props.bytes.clone(), |bytes| {
         let what = match ApiKey::from_code(props.facts.api_key) {
             Some(api_key) if props.facts.response => {

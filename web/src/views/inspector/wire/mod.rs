@@ -29,7 +29,7 @@ use crate::{
     views::widgets::chip::Chip,
 };
 use bytes::BytesOf;
-pub use room::Room;
+pub(crate) use room::Room;
 
 /// The maximum number of recent protocol messages that the Wire tab lists.
 const LISTED: usize = 40;
@@ -37,13 +37,13 @@ const LISTED: usize = 40;
 const ROW: usize = 8;
 
 #[derive(Properties, PartialEq)]
-pub struct WireProps {
+pub(crate) struct WireProps {
     pub snapshot: Rc<Snapshot>,
     pub frame: Option<EventId>,
 }
 
 #[component]
-pub fn Wire(props: &WireProps) -> Html {
+pub(crate) fn Wire(props: &WireProps) -> Html {
     let lab = use_lab();
     let widen = use_click(|| UiAction::Wide(true));
     let frames = listed(&lab, &props.snapshot);
@@ -109,7 +109,7 @@ fn bytes_of(lab: &Lab, id: EventId, facts: &FrameFacts) -> Result<::bytes::Bytes
     }
 }
 
-pub fn title(facts: &FrameFacts) -> String {
+pub(crate) fn title(facts: &FrameFacts) -> String {
     if let Some(kind) = external_end(facts) {
         return format!("Message {} the {}", if facts.response { "from" } else { "to" }, kind.name());
     }
@@ -118,7 +118,7 @@ pub fn title(facts: &FrameFacts) -> String {
     format!("{name} {} v{}", if facts.response { "response" } else { "request" }, facts.api_version)
 }
 
-pub fn listed(lab: &Lab, snapshot: &Snapshot) -> Vec<(EventId, FrameFacts)> {
+pub(crate) fn listed(lab: &Lab, snapshot: &Snapshot) -> Vec<(EventId, FrameFacts)> {
     lab.history(|history| {
         let sent = history.until(snapshot.now).iter().rev().filter_map(|event| match &event.kind {
             EventKind::Sent(facts) => Some((event.id, (**facts).clone())),

@@ -14,7 +14,7 @@ use crate::state::{
 /// One message of a request-response pair. `id` identifies its `Sent` event, and `facts` holds details such as its
 /// sender, receiver and API key.
 #[derive(Clone, Debug, PartialEq)]
-pub struct PairMessage {
+pub(crate) struct PairMessage {
     pub id: EventId,
     pub sent_at: Time,
     pub facts: FrameFacts,
@@ -23,7 +23,7 @@ pub struct PairMessage {
 /// A request (`question`) and its response (`response`). Each field is `None` if its message has not been sent yet, or if
 /// the page hides that message as routine traffic, such as a heartbeat.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Pair {
+pub(crate) struct Pair {
     pub request: Option<PairMessage>,
     pub response: Option<PairMessage>,
 }
@@ -31,7 +31,7 @@ pub struct Pair {
 /// Returns the request-response pair that a message belongs to. `chosen` is the ID of the message's `Sent` event, and
 /// `facts` describes the message. It is paired with the newest message in the opposite direction that has the same API
 /// key and correlation id.
-pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Pair {
+pub(crate) fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Pair {
     let fits = |other: &FrameFacts| {
         // A message of a system outside Kafka has no correlation id.
         external_end(facts).is_none()

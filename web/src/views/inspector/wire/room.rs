@@ -30,13 +30,13 @@ use crate::{
 const ROW: usize = 16;
 
 #[derive(Properties, PartialEq)]
-pub struct RoomProps {
+pub(crate) struct RoomProps {
     pub snapshot: Rc<Snapshot>,
     pub ui: Rc<Ui>,
 }
 
 #[component]
-pub fn Room(props: &RoomProps) -> Html {
+pub(crate) fn Room(props: &RoomProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let back = use_click(|| UiAction::Wide(false));
     let snapshot = &props.snapshot;

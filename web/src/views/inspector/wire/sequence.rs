@@ -15,7 +15,7 @@ const CLIENT_Y: f64 = 30.0;
 const SERVER_Y: f64 = 72.0;
 
 #[derive(Properties, PartialEq)]
-pub struct SequenceProps {
+pub(crate) struct SequenceProps {
     pub pair: Pair,
     /// The cluster state, used to look up the names of the sender and the receiver.
     pub view: Rc<ClusterView>,
@@ -25,7 +25,7 @@ pub struct SequenceProps {
 /// Renders a sequence diagram of a request and its response. The diagram is not to scale: each send and arrival is
 /// drawn at a fixed position, and labelled with its time.
 #[component]
-pub fn Sequence(props: &SequenceProps) -> Html {
+pub(crate) fn Sequence(props: &SequenceProps) -> Html {
     let Pair { request, response } = &props.pair;
     let Some(any) = request.as_ref().or(response.as_ref()) else { return Html::default() };
     let (client, server) =
