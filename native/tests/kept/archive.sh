@@ -9,7 +9,7 @@ kept=/tmp/kept
 registry=http://127.0.0.1:34099
 mkdir "$kept"
 cd "$kept"
-trap 'jobs -p | xargs -r kill; wait; rm -rf "$kept" "$kept.log" "$kept.out"' EXIT
+trap 'jobs -p | xargs -r kill || true; wait; rm -rf "$kept" "$kept.log" "$kept.out"' EXIT
 
 # The commands' output is shown only after a failure.
 exec 3>&2 >"$kept.out" 2>&1
