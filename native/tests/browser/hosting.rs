@@ -18,6 +18,7 @@
 //!   about one cluster. The page of f2eb7eb1 saved it.
 //! - 0.7.0 also has answers of each scoring, and mistakes with their text and their cluster. Its interview holds the
 //!   answer to an open question, and asks the question on the cluster. The page of e05dbebe saved it.
+//! - 0.8.0 is the session of `recording.rs` on the page of 73e239d69.
 //! - `absorbed-lessons.json` is local storage with progress in lessons that have since been merged, in the fields of
 //!   0.3.0. `web/src/state/saved/merged.rs` reads it.
 //!

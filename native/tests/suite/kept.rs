@@ -1,7 +1,8 @@
 //! Data directories, links and recordings written by earlier releases still open. `tests/kept` has the files.
 //!
 //! The archives were written by the commits da5608a (0.1.0), 2addba7 (0.2.0), 59d0acb6 (0.3.0), 3313c242 (0.4.0),
-//! 5428dcc1 (0.5.0), f2eb7eb1 (0.6.0) and e05dbebe (0.7.0). `cargo xtask compat --record` writes the next one.
+//! 5428dcc1 (0.5.0), f2eb7eb1 (0.6.0), e05dbebe (0.7.0) and 73e239d69 (0.8.0). `cargo xtask compat --record` writes the
+//! next one.
 //!
 //! `kafka-4.3-recordings.tgz` has two recordings of a node of the last build that followed Kafka 4.3, which calls
 //! itself 0.4.0. Java's 4.4.0 clients and the lab's tools sent it the requests whose responses Kafka 4.4 changed.
@@ -51,7 +52,7 @@ fn releases() -> Vec<String> {
     let files = crate::checkout::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));
     let names = files.iter().map(|path| path.file_name().unwrap().to_str().unwrap());
     let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
-    assert!(releases.len() >= 7, "{releases:?}");
+    assert!(releases.len() >= 8, "{releases:?}");
     releases
 }
 
