@@ -19,7 +19,7 @@ use crate::{
 const STARTERS: &str = "lessons/challenges";
 const POSTGRES_EXAMPLE: &str = "examples/postgres-sink";
 /// The files and directories that are linted.
-const LINTED: [&str; 12] = [
+const LINTED: [&str; 13] = [
     STARTERS,
     POSTGRES_EXAMPLE,
     "xtask/peers/python/findings.py",
@@ -29,6 +29,7 @@ const LINTED: [&str; 12] = [
     "examples/node",
     "examples/python/conftest.py",
     "examples/python/test_faults.py",
+    "native/tests/browser/frames.js",
     "native/tests/browser/incident.js",
     "native/tests/browser/map.js",
     "native/tests/browser/wired.js",
