@@ -8,7 +8,7 @@ use std::{error::Error, path::Path, process::ExitCode};
 use lab_catalog::files::read_text;
 use lab_lessons::{
     authoring::check::{Rules, check_steps},
-    course::{self, library::LessonFiles},
+    course::{self, LessonFiles},
     format::model::Lesson,
     step::{self, StepRun},
 };

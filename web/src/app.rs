@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
 use lab_common::{id::TopicPartition, sorted::SortedSet};
-use lab_lessons::{course::library::Entry, format::scene::Scene};
+use lab_lessons::{course::Entry, format::scene::Scene};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::HtmlElement;
@@ -318,9 +318,8 @@ fn use_cluster(
 /// Returns the lesson that was probably meant, if the URL fragment `address` names an unknown one.
 fn suggestion(address: &str) -> Option<&'static Entry> {
     let name = address.strip_prefix("#lesson=")?.split('&').next()?;
-    lab_lessons::course::library::nearest(name).filter(|_| {
-        lab_lessons::course::library::entry(name).is_none() && !lab_lessons::course::library::is_loaded(name)
-    })
+    lab_lessons::course::nearest(name)
+        .filter(|_| lab_lessons::course::entry(name).is_none() && !lab_lessons::course::is_loaded(name))
 }
 
 /// Handles the "Skip to the cluster" link by moving the keyboard focus there. It prevents navigation, because changing

@@ -4,7 +4,7 @@
 
 pub mod catalog;
 pub mod glossary;
-pub mod library;
+pub(crate) mod library;
 pub mod merged;
 
 use std::{
@@ -15,7 +15,7 @@ use std::{
 
 use serde::Deserialize;
 
-use self::library::Entry;
+pub use self::library::{Entry, FOLDERS, LessonFiles, entry, is_loaded, lesson, lessons, nearest, register};
 use crate::format::{markdown, words::Words};
 
 /// The name of the core path, which a new learner follows. All other lessons are optional.
@@ -96,7 +96,7 @@ impl LearningPath {
     /// Returns the catalog entries of this learning path's lessons, in the path's order. Unknown lesson names are
     /// skipped.
     pub fn entries(&self) -> Vec<&'static Entry> {
-        self.lessons.iter().filter_map(|name| library::entry(name)).collect()
+        self.lessons.iter().filter_map(|name| entry(name)).collect()
     }
 
     /// Returns the challenges on this learning path.
@@ -183,7 +183,7 @@ pub fn modules() -> Vec<Module> {
 pub fn open(folder: &Path, read_text: fn(&Path) -> io::Result<String>) -> io::Result<()> {
     let modules = read(&read_text(&folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
-        library::replace(library::LessonFiles::open(&lab_catalog::files::lesson_directory(folder, lesson), read_text)?);
+        library::replace(LessonFiles::open(&lab_catalog::files::lesson_directory(folder, lesson), read_text)?);
     }
     *LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modules);
     Ok(())

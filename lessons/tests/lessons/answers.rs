@@ -1,7 +1,7 @@
 //! The model answers, worked designs and error pages: each is complete, and names steps and questions that exist.
 
 use lab_lessons::{
-    course::library::lesson,
+    course::lesson,
     format::model::StepKind,
     handbook::{
         error_pages::{self, Origin},
@@ -102,7 +102,7 @@ fn one_untaught_key_point_makes_a_question_missing() {
 
 fn assert_steps_exist(name: &str, links: &[Link]) {
     for link in links {
-        let step = lab_lessons::course::library::entry(&link.lesson).and_then(|lesson| lesson.step_index(&link.step));
+        let step = lab_lessons::course::entry(&link.lesson).and_then(|lesson| lesson.step_index(&link.step));
         assert!(step.is_some(), "{name}: there is no step {}/{}", link.lesson, link.step);
     }
 }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, rc::Rc};
 
 use lab_lessons::{
-    course::library::{FOLDERS, LessonFiles, lesson},
+    course::{FOLDERS, LessonFiles, lesson},
     format::model::Lesson,
     step::{
         self, StepRun,

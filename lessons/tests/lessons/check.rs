@@ -3,7 +3,7 @@
 
 use lab_lessons::{
     authoring::check::{self, Effort},
-    course::library::{FOLDERS, LessonFiles},
+    course::{FOLDERS, LessonFiles},
     format::model::Lesson,
 };
 
@@ -114,7 +114,7 @@ fn the_lessons_of_releases_still_load() {
 #[test]
 fn only_an_incident_states_its_minutes() {
     let lesson = Lesson::read(&broken("lesson.toml", "minutes = 8", "")).expect("the minutes are optional");
-    assert_eq!(Some(lesson.minutes), lab_lessons::course::library::entry("kill-the-leader").map(|entry| entry.minutes));
+    assert_eq!(Some(lesson.minutes), lab_lessons::course::entry("kill-the-leader").map(|entry| entry.minutes));
     let incident = broken_in(folder("incident-order"), "lesson.toml", "minutes = ", "# minutes = ");
     let problems = check::check(&incident, once(0)).troubles;
     assert!(problems.iter().any(|it| it.contains("the incident has no duration")), "{problems:?}");

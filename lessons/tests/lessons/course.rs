@@ -1,12 +1,7 @@
 //! The learning paths with their times and chapters, and the names of merged lessons.
 
 use lab_lessons::{
-    course::{
-        self, CORE, INTERVIEW, LearningPath,
-        catalog::course_entries,
-        library::{Entry, FOLDERS, entry, lesson},
-        merged,
-    },
+    course::{self, CORE, Entry, FOLDERS, INTERVIEW, LearningPath, catalog::course_entries, entry, lesson, merged},
     format::model::Lesson,
     interview::{self, coverage},
 };
@@ -31,7 +26,7 @@ fn the_paths_take_the_times_that_their_titles_promise() {
 
 #[test]
 fn a_lesson_begins_on_a_real_cluster_once_every_leader_has_reported() {
-    for lesson in course::library::lessons().into_iter().filter(|lesson| lesson.native) {
+    for lesson in course::lessons().into_iter().filter(|lesson| lesson.native) {
         let mut world = World::new(Scenario::parse(&lesson.scenario).expect("a scenario"), lesson.seed);
         world.run_until(lesson.begins_at);
         let mut view = world.view();
@@ -101,7 +96,7 @@ fn assert_leads_to_a_lesson(line: &str) -> Lesson {
     let (old, names) = line.split_once(": ").expect("a lesson");
     let (steps, questions) = names.split_once(" |").expect("steps and questions");
     let (current, entry) = (lesson(old).expect(old), entry(old).expect(old));
-    assert!(current.name == entry.name && course::library::is_loaded(old), "{old}");
+    assert!(current.name == entry.name && course::is_loaded(old), "{old}");
     for step in steps.split(' ') {
         assert!(entry.step_index(merged::step(old, step)).is_some(), "{old}: add the step {step} to merged.toml");
     }
@@ -113,7 +108,7 @@ fn assert_leads_to_a_lesson(line: &str) -> Lesson {
 
 #[test]
 fn the_merged_file_names_only_current_steps_and_questions() {
-    for lesson in course::library::lessons() {
+    for lesson in course::lessons() {
         assert_eq!(merged::check(&lesson, merged::text(&lesson.name).unwrap_or_default()), []);
     }
 
@@ -180,7 +175,7 @@ fn the_actions_of_an_offer_count_as_one_move() {
 
 #[test]
 fn what_is_simplified_is_a_list() {
-    for lesson in course::library::lessons() {
+    for lesson in course::lessons() {
         let first = lesson.words.paragraphs("simplified").first();
         assert!(first.is_none_or(|text| text.starts_with("- ")), "{}: {first:?}", lesson.name);
     }

@@ -1,7 +1,7 @@
 //! Tests that a prediction's picture does not depend on its outcome, and that "Show me" starts without earlier faults.
 
 use lab_lessons::{
-    course::library::{LessonFiles, lesson},
+    course::{LessonFiles, lesson},
     format::model::Lesson,
     step::{self, StepRun},
 };

@@ -2,7 +2,7 @@
 
 use lab_common::id::NodeId;
 use lab_lessons::{
-    course::library::lesson,
+    course::lesson,
     step::{self, picture::Body},
 };
 use lab_picture::{

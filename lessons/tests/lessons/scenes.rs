@@ -1,6 +1,6 @@
 //! Tests of the scene-related lesson format, and of positions that learners saved before a lesson was rewritten.
 
-use lab_lessons::{course::library::LessonFiles, format::model::Lesson};
+use lab_lessons::{course::LessonFiles, format::model::Lesson};
 use lab_sim::sim::Scenario;
 
 /// Returns `kill-the-leader` as it was in release 0.4.0, when it had a scene.

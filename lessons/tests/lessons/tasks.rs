@@ -4,7 +4,7 @@ use std::{fs, path::Path};
 
 use lab_client::tool::block::{Shell, Step};
 use lab_lessons::{
-    course::library::lesson,
+    course::lesson,
     handbook::tasks::{self, Task},
 };
 use lab_runtime::view::Action;

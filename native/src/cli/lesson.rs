@@ -22,11 +22,7 @@ use clap::{Args, Subcommand};
 use lab_common::decoded::NotText;
 use lab_lessons::{
     authoring::check::{self, Rules},
-    course::{
-        self,
-        library::{FOLDERS, LessonFiles},
-        merged,
-    },
+    course::{self, FOLDERS, LessonFiles, merged},
     format::{
         exercise::{self, Exercise},
         model::Lesson,

@@ -8,7 +8,7 @@
 //! way into a log or lane. On a laptop and on a phone, that way must be short between rows, and elsewhere follow a wire.
 
 use lab_lessons::{
-    course::{self, library::lessons},
+    course::{self, lessons},
     format::model::Lesson,
     step,
 };
@@ -170,7 +170,7 @@ async fn a_callout_stands_at_its_subject_or_names_it() {
         page.goto(&server.url(&format!("/#lesson={lesson}"))).await;
         page.emulate_display(LAPTOP.0, LAPTOP.1, STILL).await;
         let learner = Learner::begin(&page, lesson, LAPTOP.0).await;
-        let steps = lab_lessons::course::library::lesson(lesson).expect("a lesson").steps;
+        let steps = lab_lessons::course::lesson(lesson).expect("a lesson").steps;
         let index = steps.iter().position(|it| it.name == step).expect("a step");
         for earlier in 0..index {
             learner.complete(earlier).await;

@@ -17,7 +17,7 @@ use std::{
     thread,
 };
 
-use lab_lessons::{course::library::LessonFiles, format::model::Lesson};
+use lab_lessons::{course::LessonFiles, format::model::Lesson};
 use serde_json::Value;
 
 use crate::{

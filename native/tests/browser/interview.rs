@@ -3,7 +3,7 @@
 
 mod readiness;
 
-use lab_lessons::{course::library::lessons, format::model::AnsweredBy, interview::answers, questions::reply::Kind};
+use lab_lessons::{course::lessons, format::model::AnsweredBy, interview::answers, questions::reply::Kind};
 
 use crate::{page::Page, server::Server};
 
@@ -85,8 +85,7 @@ impl Candidate {
             self.page.press_button("Rewind the cluster").await;
         } else {
             let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
-            let lesson =
-                lab_lessons::course::library::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
+            let lesson = lab_lessons::course::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
             let quiz = lesson.quiz(last["quiz"].as_str().expect("a name")).expect("its question");
             if let AnsweredBy::Source(source) = &quiz.answered_by {
                 let text = self.page.eval("document.querySelector('.qz-text > details:last-child')?.textContent").await;

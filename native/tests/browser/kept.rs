@@ -53,7 +53,7 @@ pub(crate) async fn until_step(page: &Page, lesson: &str, step: &str) {
 }
 
 fn current_step(lesson: &str, step: &str) -> (Lesson, usize) {
-    let current = lab_lessons::course::library::lesson(lesson).expect(lesson);
+    let current = lab_lessons::course::lesson(lesson).expect(lesson);
     let index = current.steps.iter().position(|it| it.name == merged::step(lesson, step)).expect(step);
     (current, index)
 }

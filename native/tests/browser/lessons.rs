@@ -9,7 +9,7 @@ use crate::{
 
 /// Returns the text that places the step `step` in `lesson`, such as "Step 2 of 6".
 fn place_of(lesson: &str, step: &str) -> String {
-    let lesson = lab_lessons::course::library::entry(lesson).expect("a lesson");
+    let lesson = lab_lessons::course::entry(lesson).expect("a lesson");
     format!("Step {} of {}", 1 + lesson.step_index(step).expect("a step"), lesson.steps)
 }
 
@@ -148,9 +148,8 @@ async fn a_live_group_divides_its_partitions() {
         page.until(&format!("members {expected}"), names, |names| names == expected).await;
     };
     members("A4").await;
-    let grow = lab_lessons::course::library::entry("groups-share-partitions")
-        .and_then(|it| it.step_index("grow"))
-        .expect("a step");
+    let grow =
+        lab_lessons::course::entry("groups-share-partitions").and_then(|it| it.step_index("grow")).expect("a step");
     learner.go_to(grow).await;
     learner.complete(grow).await;
     members("A1 B1 C1 D1 E0").await;
@@ -173,7 +172,7 @@ async fn a_live_key_gets_its_partition_with_its_first_record() {
         page.until(expected, &texts, |texts| texts == expected).await;
     };
 
-    let with = lab_lessons::course::library::entry("keys").and_then(|it| it.step_index("with")).expect("a step");
+    let with = lab_lessons::course::entry("keys").and_then(|it| it.step_index("with")).expect("a step");
     learner.go_to(with).await;
     shows(".ts-lane > em", "?").await;
 

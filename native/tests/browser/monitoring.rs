@@ -23,9 +23,7 @@ async fn a_noisy_alert_fails_and_a_good_one_completes_the_step() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=monitoring"), 1440, 900).await;
     let learner = Learner::begin(&page, "monitoring", 1440).await;
-    let alert = lab_lessons::course::library::entry("monitoring")
-        .and_then(|lesson| lesson.step_index("alert"))
-        .expect("a step");
+    let alert = lab_lessons::course::entry("monitoring").and_then(|lesson| lesson.step_index("alert")).expect("a step");
     page.goto(&server.url("/#lesson=monitoring&step=alert")).await;
     learner.wait_for_step(alert).await;
     assert!(page.text("[data-part='chart:lag']").await.contains("billing (stalled)"));

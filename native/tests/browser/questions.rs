@@ -1,7 +1,7 @@
 //! Every kind of lesson question, answered by keyboard on the interview page, and the way of an answer into the review.
 
 use lab_lessons::{
-    course::library::{lesson, lessons},
+    course::{lesson, lessons},
     interview::{Round, prepare},
     questions::{quiz, reply::Kind},
 };

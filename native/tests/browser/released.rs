@@ -1,6 +1,6 @@
 //! Lessons as release 0.4.0 wrote them, whose steps have a scene and in which the learner makes the moves.
 
-use lab_lessons::{course::library::LessonFiles, format::model::Lesson};
+use lab_lessons::{course::LessonFiles, format::model::Lesson};
 use serde_json::json;
 
 use crate::{page::Page, server::Server};

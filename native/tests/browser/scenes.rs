@@ -95,9 +95,8 @@ async fn a_live_cluster_elects_a_new_leader_in_the_picture() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live&lesson=kill-the-leader"), 1440, 900).await;
     let learner = Learner::begin(&page, "kill-the-leader", 1440).await;
-    let kill = lab_lessons::course::library::entry("kill-the-leader")
-        .and_then(|lesson| lesson.step_index("kill"))
-        .expect("a step");
+    let kill =
+        lab_lessons::course::entry("kill-the-leader").and_then(|lesson| lesson.step_index("kill")).expect("a step");
     learner.go_to(kill).await;
     let old = page.eval(LEADER).await;
 

@@ -15,9 +15,8 @@ async fn a_password_is_readable_only_with_plain_and_without_tls() {
     let learner = Learner::begin(&page, "tls-and-sasl", 1440).await;
     let mut readable = Vec::new();
     for name in ["plain", "scram", "tls"] {
-        let step = lab_lessons::course::library::entry("tls-and-sasl")
-            .and_then(|lesson| lesson.step_index(name))
-            .expect("a step");
+        let step =
+            lab_lessons::course::entry("tls-and-sasl").and_then(|lesson| lesson.step_index(name)).expect("a step");
         assert_eq!(step, readable.len());
         learner.complete(step).await;
         let capture = page.text(CAPTURE).await;

@@ -151,7 +151,7 @@ async fn a_pasted_stack_trace_and_a_mistyped_lesson_lead_to_their_pages() {
     page.goto(&server.url("/#lesson=kill-the-laeder")).await;
     until_text(&page, ".say", "the nearest is \"kill-the-leader\"").await;
     page.eval("document.querySelector('.say a').click()").await;
-    let title = format!("{} · Kafka Lab", lab_lessons::course::library::entry("kill-the-leader").unwrap().title);
+    let title = format!("{} · Kafka Lab", lab_lessons::course::entry("kill-the-leader").unwrap().title);
     page.until("the lesson's title", "document.title", |shown| *shown == title).await;
     page.close().await;
 }

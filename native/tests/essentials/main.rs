@@ -7,7 +7,7 @@ mod areas;
 
 use lab_lessons::{
     authoring::check::{Effort, check},
-    course::library::FOLDERS,
+    course::FOLDERS,
 };
 use lab_sim::sim::fuzz;
 

@@ -7,10 +7,7 @@ use gloo::timers::callback::Timeout;
 use js_sys::Promise;
 use lab_common::sorted::{SortedMap, SortedSet};
 use lab_lessons::{
-    course::{
-        catalog::course_entries,
-        library::{is_loaded, register},
-    },
+    course::{catalog::course_entries, is_loaded, register},
     interview::{
         Turn,
         answers::{self, Answer},

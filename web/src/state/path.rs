@@ -1,6 +1,6 @@
 //! The learner's way through the course: the lessons and challenges of a learning path, and which to take next.
 
-use lab_lessons::course::{self, CORE, LearningPath, PathChallenge, catalog::course_entries, glossary, library::Entry};
+use lab_lessons::course::{self, CORE, Entry, LearningPath, PathChallenge, catalog::course_entries, glossary};
 
 use super::{
     challenge,

@@ -2,7 +2,7 @@
 
 use fastrand::Rng;
 use lab_common::id::{NodeId, NodeKind};
-use lab_lessons::{course::library::LessonFiles, format::model::Lesson, questions::cluster_quiz::NAME};
+use lab_lessons::{course::LessonFiles, format::model::Lesson, questions::cluster_quiz::NAME};
 use lab_runtime::view::ClusterView;
 
 /// The time after a fault in which the controllers and the clients react to it.

@@ -12,7 +12,7 @@ use std::{
 };
 
 use lab_lessons::{
-    course::library::LessonFiles,
+    course::LessonFiles,
     format::{
         line::{Line, read as read_line},
         model::{AnsweredBy, Lesson},
@@ -104,9 +104,9 @@ fn quiz(bank: &Lesson, cluster: Cluster<'_>, seed: u64, count: u64) -> Vec<Quest
 
 #[test]
 fn the_bank_is_loaded_like_a_lesson_outside_the_course() {
-    let bank = lab_lessons::course::library::lesson(NAME).unwrap();
-    assert!(lab_lessons::course::library::is_loaded(NAME) && lab_lessons::course::library::entry(NAME).is_none());
-    assert!(lab_lessons::course::library::lessons().iter().all(|lesson| lesson.name != NAME));
+    let bank = lab_lessons::course::lesson(NAME).unwrap();
+    assert!(lab_lessons::course::is_loaded(NAME) && lab_lessons::course::entry(NAME).is_none());
+    assert!(lab_lessons::course::lessons().iter().all(|lesson| lesson.name != NAME));
     assert!(bank.quiz("next-leader").is_some());
 }
 

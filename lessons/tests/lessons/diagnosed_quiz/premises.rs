@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_lessons::{
-    course::library::LessonFiles,
+    course::LessonFiles,
     format::model::Lesson,
     questions::cluster_quiz::{self, Cluster, History, NAME, PosedQuestion, Preferences},
 };

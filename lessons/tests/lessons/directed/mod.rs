@@ -7,10 +7,7 @@ use std::{fs, path::Path, process::Command};
 
 use lab_lessons::{
     authoring::check::{Rules, check_steps},
-    course::{
-        self, CORE,
-        library::{FOLDERS, LessonFiles, lesson},
-    },
+    course::{self, CORE, FOLDERS, LessonFiles, lesson},
     format::{
         fill::Variables,
         model::{Lesson, StepKind},
@@ -166,7 +163,7 @@ fn a_callout_fails_if_the_run_contradicts_it() {
 
 #[test]
 fn a_result_without_an_event_a_value_or_a_condition_is_an_unchecked_claim() {
-    for lesson in course::library::lessons() {
+    for lesson in course::lessons() {
         assert_eq!(step::unchecked_claims(&lesson), []);
     }
 
@@ -232,7 +229,7 @@ fn each_lesson_of_the_core_path_has_a_free_step_and_ends_with_two_questions() {
 
 #[test]
 fn every_lesson_but_an_incident_is_directed() {
-    for lesson in course::library::lessons().iter().filter(|lesson| !lesson.boss) {
+    for lesson in course::lessons().iter().filter(|lesson| !lesson.boss) {
         assert!(step::is_directed(lesson), "{}", lesson.name);
     }
 }

@@ -2,7 +2,7 @@
 
 use lab_lessons::{
     authoring::from_session::{StarterFiles, starter},
-    course::library::LessonFiles,
+    course::LessonFiles,
     format::model::Lesson,
     step::runs_up_to,
 };

@@ -7,7 +7,7 @@ use std::{fmt::Write, sync::LazyLock};
 
 use fastrand::Rng;
 use lab_lessons::{
-    course::library::lessons,
+    course::lessons,
     format::model::Lesson,
     step::{
         self, LinkKind, StepRun, Surroundings,

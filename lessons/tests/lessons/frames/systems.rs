@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, rc::Rc};
 
 use lab_lessons::{
-    course::library::lesson,
+    course::lesson,
     step::{self, picture::Body},
 };
 use lab_picture::{

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    course::library::lesson,
+    course::lesson,
     format::model::Lesson,
     step::{
         self, StepRun,

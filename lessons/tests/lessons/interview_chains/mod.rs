@@ -21,7 +21,7 @@ const MAX_CHAINS: u64 = 32;
 /// The course, and last the bank.
 static LESSONS: LazyLock<Vec<Lesson>> = LazyLock::new(|| {
     let bank = cluster_quiz::read_bank(&Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster-quiz"));
-    [lab_lessons::course::library::lessons(), vec![bank.unwrap_or_else(|errors| panic!("{errors}"))]].concat()
+    [lab_lessons::course::lessons(), vec![bank.unwrap_or_else(|errors| panic!("{errors}"))]].concat()
 });
 
 fn bank() -> &'static Lesson {

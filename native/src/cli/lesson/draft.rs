@@ -8,7 +8,7 @@ use std::{
 
 use lab_lessons::{
     authoring::check::{self, Rules},
-    course::library::LessonFiles,
+    course::LessonFiles,
     format::{diagnostic::Diagnostic, exercise, markdown, model::Lesson},
     questions::cluster_quiz,
 };
@@ -138,6 +138,6 @@ fn name_in_page(directory: &Path) -> String {
         name.chars().take(MAX_NAME_CHARS).map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).collect();
 
     // Under a built-in lesson's name, it would overwrite the learner's progress in that lesson.
-    let is_taken = lab_lessons::course::library::entry(&name).is_some() || name == cluster_quiz::NAME;
+    let is_taken = lab_lessons::course::entry(&name).is_some() || name == cluster_quiz::NAME;
     if is_taken && !is_built_in_source(directory) { format!("own-{name}") } else { name }
 }

@@ -207,7 +207,7 @@ async fn start_lesson(cluster: &Handle, name: &str) -> Result<(), String> {
     if let Some(cannot) = cluster.cannot.iter().find(|cannot| cannot.what == "lesson") {
         return Err(cannot.why.clone());
     }
-    let lesson = lab_lessons::course::library::lesson(name)?;
+    let lesson = lab_lessons::course::lesson(name)?;
     if !lesson.native {
         return Err(format!("the lesson {name} needs features that a real cluster lacks: take it in the simulator"));
     }

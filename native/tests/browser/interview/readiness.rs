@@ -117,8 +117,7 @@ async fn the_report_outlasts_a_review_and_practises_the_weakest_topics() {
     page.press_button("Practise these two topics (10 questions)").await;
     candidate.wait_for_place("Question 1 of 10").await;
     let lessons = page.eval(&format!("{STORED}.sitting.rounds.flatMap(it => it.first?.lesson ?? [])")).await;
-    let topic =
-        |lesson: &Value| lesson.as_str().and_then(lab_lessons::course::library::entry).expect("a lesson").module;
+    let topic = |lesson: &Value| lesson.as_str().and_then(lab_lessons::course::entry).expect("a lesson").module;
     let topics = Vec::from_iter(lessons.as_array().expect("a list").iter().map(topic));
     assert_eq!(topics, [["KRaft controllers"; 4], ["Replication"; 4]].concat());
 

@@ -2,7 +2,7 @@
 
 use lab_common::text::count;
 use lab_lessons::{
-    course::library::entry,
+    course::entry,
     interview::{LEVELS, question_count},
 };
 use yew::prelude::*;

@@ -2,7 +2,7 @@
 
 use lab_common::order::Order;
 use lab_lessons::{
-    course::{catalog::course_entries, library::Entry},
+    course::{Entry, catalog::course_entries},
     interview::Turn,
 };
 use yew::prelude::*;

@@ -2,7 +2,7 @@
 
 use lab_common::{order::Order, sorted::SortedSet};
 use lab_lessons::{
-    course::library::{entry, is_loaded},
+    course::{entry, is_loaded},
     interview::answers::{self, EvidenceKind, KeyPoint},
 };
 use yew::prelude::*;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    course::{self, catalog::course_entries, library::Entry, merged},
+    course::{self, Entry, catalog::course_entries, merged},
     format::model::Lesson,
     handbook::{self, error_pages::Origin, slug},
     interview::answers::{self, Link},
@@ -142,7 +142,7 @@ pub(super) async fn pages() -> Result<Vec<Page>, String> {
     if loaded_contents().modules.is_empty() || answers::all().is_empty() {
         return Err("the handbook or the model answers did not load".into());
     }
-    let scenes = Scenes(course::library::lessons());
+    let scenes = Scenes(course::lessons());
     let about =
         "Everything in Kafka Lab that can be read as a page. Each picture opens as a running cluster in your browser.";
     let mut pages =

@@ -1,6 +1,6 @@
 //! A challenge as a plain page: its task, the commands that grade it, and its hints and solution behind a click.
 
-use lab_lessons::course::library::entry;
+use lab_lessons::course::entry;
 use yew::prelude::*;
 
 use super::heading;

@@ -34,7 +34,7 @@ struct Writer<'a> {
 }
 
 pub(super) fn article(name: &str) -> Result<Html, String> {
-    let lesson = lab_lessons::course::library::lesson(name)?;
+    let lesson = lab_lessons::course::lesson(name)?;
     let mut writer = Writer { lesson: &lesson, linked: Vec::new() };
     let steps = if step::is_directed(&lesson) { writer.directed_steps()? } else { writer.incident()? };
     let position =

@@ -88,7 +88,7 @@ fn entry(article: &Article, props: &ArticleListProps, target: &NodeRef) -> Html 
 
 /// Renders an article's definitions, and the links to its error messages and lessons.
 fn explanation(article: &Article, on_follow: &Callback<MouseEvent>) -> Html {
-    let link = |lesson: &&lab_lessons::course::library::Entry| html! { <a href={lesson_address(lesson)} onclick={on_follow}>{ lesson.title }</a> };
+    let link = |lesson: &&lab_lessons::course::Entry| html! { <a href={lesson_address(lesson)} onclick={on_follow}>{ lesson.title }</a> };
     let messages = messages_of(article.name).map(|page| {
         html! { <p class="hb-lessons"><span>{ "Causes and remedies:" }</span><a href={message_address(&page.name)} onclick={on_follow}>{ &page.title }</a></p> }
     });

@@ -3,9 +3,7 @@
 mod chapters;
 mod thumbnail;
 
-use lab_lessons::course::{
-    self, CORE, LearningPath, OWN, PathChallenge, catalog::course_entries, library::Entry, paths,
-};
+use lab_lessons::course::{self, CORE, Entry, LearningPath, OWN, PathChallenge, catalog::course_entries, paths};
 use web_sys::Element;
 use yew::prelude::*;
 

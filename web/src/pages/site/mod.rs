@@ -15,7 +15,7 @@ pub(crate) use handbook::{
 };
 pub(crate) use header::SiteHeader;
 use lab_common::text::count as counted;
-use lab_lessons::{course::library::Entry, interview::design::listings};
+use lab_lessons::{course::Entry, interview::design::listings};
 pub(crate) use reference::{Chapter, aliases};
 use yew::prelude::*;
 

@@ -65,7 +65,7 @@ pub(crate) fn quiz_me_if_wanted(lab: &Lab) {
 
 fn live_lesson(name: &str) -> (Lab, Option<String>) {
     let name: String = name.chars().take(40).collect();
-    match lab_lessons::course::library::lesson(&name) {
+    match lab_lessons::course::lesson(&name) {
         Ok(lesson) => (live(Some(lesson)), None),
         Err(why) => (live(None), Some(format!("This lesson cannot be opened: {why}. Showing the cluster without it."))),
     }

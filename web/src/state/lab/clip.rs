@@ -44,7 +44,7 @@ impl Lab {
     pub(crate) fn embedded(ctx: &Ctx, content: &Content) -> Result<(Self, Span), String> {
         match content {
             Content::Step { lesson, step } => {
-                let opened = lab_lessons::course::library::lesson(&format!("{lesson:.40}"))
+                let opened = lab_lessons::course::lesson(&format!("{lesson:.40}"))
                     .and_then(|it| Self::of_step(ctx, it, step.as_deref()));
                 opened.map_err(|why| format!("This lesson cannot be opened: {why}."))
             }

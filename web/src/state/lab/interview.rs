@@ -119,7 +119,7 @@ impl Interview {
     /// question as `LESSON/NAME`.
     pub(crate) fn of_question(path: &str) -> Result<Self, String> {
         let Some((lesson, quiz)) = path.split_once('/') else { return Self::test_of(path) };
-        let lesson = lab_lessons::course::library::lesson(lesson)?;
+        let lesson = lab_lessons::course::lesson(lesson)?;
         let names = || lesson.quizzes.iter().map(|template| template.name.as_str()).collect::<Vec<_>>().join(", ");
         let template =
             lesson.quiz(quiz).ok_or_else(|| format!("{} has no question {quiz:?}; it has {}", lesson.name, names()))?;
@@ -130,7 +130,7 @@ impl Interview {
 
     /// Creates the test by which the learner can skip the lesson `name`.
     fn test_of(name: &str) -> Result<Self, String> {
-        let lesson = lab_lessons::course::library::lesson(name)?;
+        let lesson = lab_lessons::course::lesson(name)?;
         let round = |template| {
             Turn::Computed(Box::new(interview::Round {
                 second: None,
@@ -179,8 +179,7 @@ impl Interview {
         }
 
         let Turn::Computed(round) = self.attempt.rounds.get_mut(self.attempt.at)? else { return None };
-        let item =
-            cluster_quiz::replacement(&lab_lessons::course::library::lesson(cluster_quiz::NAME).ok()?, &round.first)?;
+        let item = cluster_quiz::replacement(&lab_lessons::course::lesson(cluster_quiz::NAME).ok()?, &round.first)?;
         let opened = open_item(ctx, &item).ok()?;
 
         round.first = item;
@@ -196,7 +195,7 @@ impl Interview {
         let ends_chain = matches!(previous, Some(Turn::Computed(round)) if round.first.lesson == cluster_quiz::NAME);
         let model = self.model_answer().filter(|_| is_unanswered && !ends_chain)?;
 
-        let lesson = lab_lessons::course::library::lesson(&model.link.lesson).ok()?;
+        let lesson = lab_lessons::course::lesson(&model.link.lesson).ok()?;
         let is_used = |template: &Template| {
             let is_it = |item: &Item| item.lesson == lesson.name && item.quiz == template.name;
             self.attempt.rounds.iter().any(|turn| matches!(turn, Turn::Computed(round) if is_it(&round.first)))
@@ -208,7 +207,7 @@ impl Interview {
     /// Prepares the lesson step that the model answer links to. If that fails, the follow-up is asked without a cluster.
     fn open_step(&self, ctx: &Ctx) -> Option<(Backend, OpenLesson)> {
         let outcome = self.attempt.followed_up()?;
-        let lesson = lab_lessons::course::library::lesson(&outcome.lesson).ok()?;
+        let lesson = lab_lessons::course::lesson(&outcome.lesson).ok()?;
         let index = lesson.steps.iter().position(|step| Some(&step.name) == outcome.step.as_ref())?;
         // An alert rule is tested on other clusters, so its step has nothing to show.
         let step = Some(&lesson.steps[index]).filter(|it| !it.scene.as_ref().is_some_and(SceneStep::has_alert))?;
@@ -322,7 +321,7 @@ impl Interview {
         let is_generated = lesson.name == cluster_quiz::NAME;
         let has_scene = showing || is_generated || interview::is_about_cluster(lesson, template);
         Some(InterviewScreen::Asking {
-            topic: lab_lessons::course::library::entry(teaching_lesson(lesson, &item.quiz))
+            topic: lab_lessons::course::entry(teaching_lesson(lesson, &item.quiz))
                 .map_or(&*lesson.module, |it| it.module)
                 .into(),
             says: item.says.clone(),
@@ -390,7 +389,7 @@ fn teaching_lesson<'a>(source: &'a Lesson, quiz: &str) -> &'a str {
 
 /// Simulates the cluster of `item`, and poses its question.
 fn open_item(ctx: &Ctx, item: &Item) -> Result<(Backend, OpenLesson), String> {
-    let lesson = lab_lessons::course::library::lesson(&item.lesson)?;
+    let lesson = lab_lessons::course::lesson(&item.lesson)?;
     let (session, progress) = interview::prepare(&lesson, item)?;
     let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
 

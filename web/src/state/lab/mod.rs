@@ -45,7 +45,7 @@ use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
 use lab_common::id::EventId;
-use lab_lessons::course::library::Entry;
+use lab_lessons::course::Entry;
 use lab_runtime::{
     machine::Time,
     trace::Event,

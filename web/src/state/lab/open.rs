@@ -48,7 +48,7 @@ impl Lab {
                 if let Some(resumed) = Self::resume(ctx, &name) {
                     return resumed;
                 }
-                match lab_lessons::course::library::lesson(&name).and_then(|lesson| Self::start_lesson(ctx, lesson)) {
+                match lab_lessons::course::lesson(&name).and_then(|lesson| Self::start_lesson(ctx, lesson)) {
                     Ok(lab) => return (lab, None),
                     Err(why) => {
                         (sandbox(), Some(format!("This lesson cannot be opened: {why}. Opened the sandbox instead.")))
@@ -95,7 +95,7 @@ impl Lab {
     /// Resumes the named lesson at the learner's saved position, with a message if that was converted. Returns `None` if
     /// there is no such position, or if it can be neither resumed nor converted.
     fn resume(ctx: &Ctx, name: &str) -> Option<(Self, Option<String>)> {
-        let (left, lesson) = (ctx.saved().places.remove(name)?, lab_lessons::course::library::lesson(name).ok()?);
+        let (left, lesson) = (ctx.saved().places.remove(name)?, lab_lessons::course::lesson(name).ok()?);
         if step::is_directed(&lesson) {
             return Some((Self::directed(ctx, lesson, left).ok()?, None));
         }
@@ -124,7 +124,7 @@ impl Lab {
         // Remove the step from the URL, so that a reload resumes at the learner's position instead of returning to this
         // step.
         ctx.emit(Effect::ReplaceAddress(address.clone()));
-        let Ok(lesson) = lab_lessons::course::library::lesson(name) else { return Self::open(ctx, &address) };
+        let Ok(lesson) = lab_lessons::course::lesson(name) else { return Self::open(ctx, &address) };
         if step::is_directed(&lesson) && lesson.steps.iter().any(|it| it.name == step) {
             let tries = ctx.saved().places.remove(name).map(|left| left.tries).unwrap_or_default();
             let left = SavedPosition { step_name: Some(step), tries, ..SavedPosition::default() };

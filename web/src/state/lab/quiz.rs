@@ -154,9 +154,7 @@ impl Quiz {
             Some(bank) => bank.clone(),
             None => {
                 let failed = |_| "The questions did not load. Check your connection, and try again.";
-                self.bank
-                    .insert(Rc::new(lab_lessons::course::library::lesson(cluster_quiz::NAME).map_err(failed)?))
-                    .clone()
+                self.bank.insert(Rc::new(lab_lessons::course::lesson(cluster_quiz::NAME).map_err(failed)?)).clone()
             }
         };
         let view = backend.view();

@@ -2,7 +2,7 @@
 
 use lab_common::sorted::SortedSet;
 use lab_lessons::{
-    course::library::{Entry, entry},
+    course::{Entry, entry},
     interview::{Item, answers},
     questions::cluster_quiz,
 };

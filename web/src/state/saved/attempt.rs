@@ -247,7 +247,7 @@ impl InterviewAttempt {
     pub(crate) fn renew_merged_rounds(&mut self) {
         for turn in self.rounds.iter_mut().skip(self.at) {
             if let Turn::Computed(round) = turn
-                && let Ok(lesson) = lab_lessons::course::library::lesson(&round.first.lesson)
+                && let Ok(lesson) = lab_lessons::course::lesson(&round.first.lesson)
                 && let Some(template) = lesson.quiz(&round.first.quiz).filter(|_| lesson.is_merged())
             {
                 **round = Round::of(&lesson, template, round.first.seed);

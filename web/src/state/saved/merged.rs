@@ -3,7 +3,7 @@
 use std::mem::take;
 
 use lab_lessons::{
-    course::{library::entry, merged},
+    course::{entry, merged},
     interview::Turn,
 };
 

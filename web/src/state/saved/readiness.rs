@@ -313,7 +313,7 @@ mod tests {
         for module in modules() {
             let entries = course_entries().iter().filter(|entry| entry.module == module);
             let questions =
-                entries.flat_map(|entry| lab_lessons::course::library::lesson(entry.name).expect("a lesson").quizzes);
+                entries.flat_map(|entry| lab_lessons::course::lesson(entry.name).expect("a lesson").quizzes);
             assert!(
                 questions.filter(|it| it.kind != lab_lessons::questions::reply::Kind::Words).nth(SOLID).is_some(),
                 "{module}"

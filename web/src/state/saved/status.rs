@@ -1,7 +1,7 @@
 //! The learner's place in the course, derived from stored progress: each lesson's state, and the chosen learning path.
 
 use lab_lessons::{
-    course::{self, CORE, LearningPath, OWN, catalog::course_entries, library::Entry, merged},
+    course::{self, CORE, Entry, LearningPath, OWN, catalog::course_entries, merged},
     format::model::Lesson,
     interview::test_questions,
 };
@@ -126,8 +126,8 @@ mod tests {
             include_str!("../../../../lessons/course/keys/en.md"),
             include_str!("../../../../lessons/course/keys/quiz.toml"),
         ];
-        course::library::register("keys", files.map(String::from));
-        let lesson = course::library::lesson("keys").expect("a lesson");
+        course::register("keys", files.map(String::from));
+        let lesson = course::lesson("keys").expect("a lesson");
         let questions = test_questions(&lesson);
         for (first_try, expected) in [(true, Status::TestedOut), (false, Status::NotStarted)] {
             let mut saved = SavedProgress::default();

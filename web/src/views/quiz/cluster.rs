@@ -124,7 +124,7 @@ fn controls(lab: &Lab, view: &ClusterView, quiz: &QuizView, active: &ActiveQuest
             };
             html! {
                 <>
-                    if let Some(lesson) = lab_lessons::course::library::entry(&quiz.lesson) { <a href={format!("#lesson={}", lesson.name)}>{ format!("Lesson: {}", lesson.title) }</a> }
+                    if let Some(lesson) = lab_lessons::course::entry(&quiz.lesson) { <a href={format!("#lesson={}", lesson.name)}>{ format!("Lesson: {}", lesson.title) }</a> }
                     if quiz.is_review { <a href="#interview">{ "Back to your review" }</a> }
                     if active.is_hidden_fault() { { button(lab, "Show me", false, replay) } }
                     if quiz.is_copy { { button(lab, "Continue from here", false, Lab::continue_from_copy) } }

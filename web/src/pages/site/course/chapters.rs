@@ -60,7 +60,7 @@ fn contains(chapter: &PathChapter, stop: Stop) -> bool {
 }
 
 fn chapter_progress(chapter: &PathChapter, saved: &SavedProgress) -> Html {
-    let lessons = Vec::from_iter(chapter.lessons.iter().copied().filter_map(lab_lessons::course::library::entry));
+    let lessons = Vec::from_iter(chapter.lessons.iter().copied().filter_map(lab_lessons::course::entry));
     let stops = Vec::from_iter(lessons.iter().copied().map(Stop::Lesson));
     let is_done = stops.iter().all(|stop| is_finished(stop.status(saved)));
     html! {

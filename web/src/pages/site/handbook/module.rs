@@ -1,7 +1,7 @@
 //! A module's printable page: summary, diagram, terms, settings, comparisons, model answers and lessons.
 
 use lab_lessons::{
-    course::{self, catalog::course_entries, glossary::Word, library::Entry},
+    course::{self, Entry, catalog::course_entries, glossary::Word},
     handbook::{Comparison, Setting},
     interview::answers::Answer,
 };

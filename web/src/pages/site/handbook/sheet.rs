@@ -1,7 +1,7 @@
 //! The parts that all handbook sheets share: the heading, notices, links to lessons, sources and inline formatting.
 
 use lab_lessons::{
-    course::library::entry,
+    course::entry,
     format::{
         citation::{Citation, Citations},
         words::{Inline, inline},

@@ -7,7 +7,7 @@ mod terms;
 use std::sync::LazyLock;
 
 use lab_common::order::Order;
-use lab_lessons::course::{catalog::course_entries, library::Entry};
+use lab_lessons::course::{Entry, catalog::course_entries};
 pub(super) use settings::short_default;
 pub(crate) use terms::aliases;
 

@@ -1,9 +1,9 @@
 //! The glossary's articles, each with the lessons that teach its term.
 
 use lab_lessons::course::{
+    Entry,
     catalog::course_entries,
     glossary::{self, Piece, Word},
-    library::Entry,
 };
 use lab_protocol::wire::api::ApiKey;
 

@@ -2,7 +2,7 @@
 
 use lab_diagnosis::moves::{PRESETS, Preset};
 use lab_lessons::{
-    course::{library::Entry, merged},
+    course::{Entry, merged},
     handbook::{Comparison, Page, error_pages::ErrorPage, tasks::Task, worked_designs::WorkedDesign},
     interview::{
         answers::Answer,

@@ -3,7 +3,7 @@
 //! of them. Without such a page, search adds the pages that quote the query, and near misses.
 
 use lab_common::order::Order;
-use lab_lessons::{course::library::Entry, handbook::pasted::near, interview::answers::Answer};
+use lab_lessons::{course::Entry, handbook::pasted::near, interview::answers::Answer};
 
 use super::{
     catalog::{self, Item, Kind, Phrase, Source},

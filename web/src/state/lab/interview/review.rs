@@ -67,7 +67,7 @@ impl Lab {
 
     /// Asks the nearest question to that of `answer` that can be posed.
     fn review_as_item(&self, answer: &Answer) -> Result<(), String> {
-        let source = lab_lessons::course::library::lesson(&answer.lesson)?;
+        let source = lab_lessons::course::lesson(&answer.lesson)?;
         let mut items = Vec::new();
         if let Some(Origin::Item(item)) = &answer.origin {
             items.push((item.clone(), SAME));
@@ -76,9 +76,7 @@ impl Lab {
             let seed = self.ctx().random_seed();
             items.extend(cluster_quiz::item_of(&source, &answer.quiz, seed).map(|item| (item, RELATED)));
             items.extend(
-                lab_lessons::course::library::lesson(&answer.taught_in)
-                    .map(|it| questions(&it, answer))
-                    .unwrap_or_default(),
+                lab_lessons::course::lesson(&answer.taught_in).map(|it| questions(&it, answer)).unwrap_or_default(),
             );
         } else {
             items.extend(questions(&source, answer));
@@ -106,7 +104,7 @@ impl Lab {
 /// Opens the step whose prediction `answer` answers, if it still has one.
 fn of_prediction(ctx: &Ctx, answer: &Answer) -> Option<Lab> {
     let name = answer.step()?;
-    let lesson = lab_lessons::course::library::lesson(&answer.lesson).ok()?;
+    let lesson = lab_lessons::course::lesson(&answer.lesson).ok()?;
     let step = lesson.steps.iter().find(|step| step.name == name)?;
     if !step::of(step).is_some_and(StepSpec::is_prediction) {
         return None;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use lab_common::order::Order;
 use lab_lessons::{
-    course::{catalog::course_entries, library::lessons},
+    course::{catalog::course_entries, lessons},
     format::model::Lesson,
     interview::{self, InterviewOptions, LEVELS, Round, Turn, answers, question_count},
     questions::{cluster_quiz, reply::Kind},
@@ -109,7 +109,7 @@ fn interview_turns(ctx: &Ctx, options: &InterviewOptions) -> Vec<Turn> {
     let saved = ctx.saved();
     let waiting = Readiness::of(&saved).waiting_topics(&options.modules);
     let modules = &options.modules - &waiting;
-    let bank = lab_lessons::course::library::lesson(cluster_quiz::NAME).ok();
+    let bank = lab_lessons::course::lesson(cluster_quiz::NAME).ok();
     let is_repeat = |lesson: Option<&str>, name: &str, concept: &str| {
         was_just_asked(&saved, lesson, name) && !options.due.contains_key(concept)
     };
@@ -126,8 +126,7 @@ fn interview_turns(ctx: &Ctx, options: &InterviewOptions) -> Vec<Turn> {
         let Turn::Computed(round) = turn else { return false };
         let item = &round.first;
         let source = sources.iter().find(|lesson| lesson.name == item.lesson);
-        let taught_in =
-            source.and_then(|source| lab_lessons::course::library::entry(teaching_lesson(source, &item.quiz)));
+        let taught_in = source.and_then(|source| lab_lessons::course::entry(teaching_lesson(source, &item.quiz)));
         taught_in.is_some_and(|lesson| waiting.contains(lesson.module))
             || is_repeat(Some(&item.lesson), &item.quiz, &item.concept)
     };
@@ -205,7 +204,7 @@ fn practice_turns(ctx: &Ctx, options: &InterviewOptions) -> Vec<Turn> {
     for module in &options.modules {
         let mut marked = Vec::new();
         let entries = course_entries().iter().filter(|entry| entry.module == module);
-        for lesson in entries.filter_map(|entry| lab_lessons::course::library::lesson(entry.name).ok()) {
+        for lesson in entries.filter_map(|entry| lab_lessons::course::lesson(entry.name).ok()) {
             for template in lesson.quizzes.iter().filter(|template| template.kind != Kind::Words) {
                 let round = Box::new(Round::of(&lesson, template, lesson.seed));
                 let mut own = saved.answers.iter().filter(|it| it.quiz == template.name && it.lesson == lesson.name);

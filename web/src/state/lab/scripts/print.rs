@@ -1,7 +1,7 @@
 //! The output of a script's `view` command. It reads only the snapshot and the stored progress, as the page does.
 
 use lab_lessons::{
-    course::library::entry,
+    course::entry,
     interview::{LEVELS, Turn, answers},
 };
 use lab_runtime::view::{ClusterView, ProcessState};
