@@ -170,7 +170,7 @@ async fn a_callout_stands_at_its_subject_or_names_it() {
         page.goto(&server.url(&format!("/#lesson={lesson}"))).await;
         page.emulate_display(LAPTOP.0, LAPTOP.1, STILL).await;
         let learner = Learner::begin(&page, lesson, LAPTOP.0).await;
-        let steps = lab_lessons::course::lesson(lesson).expect("a lesson").steps;
+        let steps = course::lesson(lesson).expect("a lesson").steps;
         let index = steps.iter().position(|it| it.name == step).expect("a step");
         for earlier in 0..index {
             learner.complete(earlier).await;

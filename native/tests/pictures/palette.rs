@@ -6,28 +6,28 @@ use std::{
     io::{Cursor, Write},
 };
 
-pub type Colour = [u8; 3];
+pub(crate) type Colour = [u8; 3];
 
 /// The palette index of a transparent pixel, through which the animation's previous frame stays visible.
-pub const TRANSPARENT: u8 = 0;
+pub(crate) const TRANSPARENT: u8 = 0;
 /// The first this many colours enter the palette unchanged. After that, a new colour is replaced by the nearest
 /// existing one, if that is within `TOLERANCE`.
 const EXACT: usize = 32;
 const TOLERANCE: u8 = 12;
 
 /// Returns the distance between two colours: the largest difference between their red, green or blue values.
-pub fn distance(a: Colour, b: Colour) -> u8 {
+pub(crate) fn distance(a: Colour, b: Colour) -> u8 {
     a[0].abs_diff(b[0]).max(a[1].abs_diff(b[1])).max(a[2].abs_diff(b[2]))
 }
 
-pub struct Image {
+pub(crate) struct Image {
     /// The number of bytes per pixel in `bytes`: one for each colour or alpha channel.
     pub samples: usize,
     pub bytes: Vec<u8>,
 }
 
 impl Image {
-    pub fn decode(png: &[u8]) -> Self {
+    pub(crate) fn decode(png: &[u8]) -> Self {
         let mut decoder = png::Decoder::new(Cursor::new(png));
         decoder.set_transformations(png::Transformations::EXPAND);
         let mut reader = decoder.read_info().expect("a PNG");
@@ -36,14 +36,14 @@ impl Image {
         Self { samples: frame.color_type.samples(), bytes }
     }
 
-    pub fn pixels(&self) -> impl Iterator<Item = Colour> {
+    pub(crate) fn pixels(&self) -> impl Iterator<Item = Colour> {
         self.bytes.chunks(self.samples).map(|pixel| [pixel[0], pixel[1], pixel[2]])
     }
 }
 
 /// The colour table of an indexed PNG: a transparent entry, followed by up to 255 colours.
 #[derive(Default)]
-pub struct Palette {
+pub(crate) struct Palette {
     colours: Vec<Colour>,
     known: BTreeMap<Colour, u8>,
 }
@@ -51,7 +51,7 @@ pub struct Palette {
 impl Palette {
     /// Returns the palette index of each of `pixels`. Colours that are new to the palette are added first, starting
     /// with the most frequent.
-    pub fn indexes(&mut self, pixels: &[Colour]) -> Vec<u8> {
+    pub(crate) fn indexes(&mut self, pixels: &[Colour]) -> Vec<u8> {
         let runs = || pixels.chunk_by(|a, b| a == b);
         let mut counts: BTreeMap<Colour, usize> = BTreeMap::new();
         for run in runs().filter(|run| !self.known.contains_key(&run[0])) {
@@ -73,7 +73,7 @@ impl Palette {
         self.known.insert(colour, index as u8 + 1);
     }
 
-    pub fn encoder<W: Write>(&self, file: W, width: u32, height: u32) -> png::Encoder<'static, W> {
+    pub(crate) fn encoder<W: Write>(&self, file: W, width: u32, height: u32) -> png::Encoder<'static, W> {
         let mut encoder = png::Encoder::new(file, width, height);
         encoder.set_color(png::ColorType::Indexed);
         encoder.set_palette([vec![0; 3], self.colours.concat()].concat());

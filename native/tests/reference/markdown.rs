@@ -3,7 +3,7 @@
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 /// Formats a table whose cells are already Markdown.
-pub fn table<const N: usize>(header: [&str; N], rows: impl IntoIterator<Item = [String; N]>) -> String {
+pub(crate) fn table<const N: usize>(header: [&str; N], rows: impl IntoIterator<Item = [String; N]>) -> String {
     let mut table = format!("| {} |\n|{}\n", header.join(" | "), "---|".repeat(N));
     for row in rows {
         table += &format!("| {} |\n", row.map(|cell| cell.replace('|', "\\|")).join(" | "));
@@ -12,18 +12,18 @@ pub fn table<const N: usize>(header: [&str; N], rows: impl IntoIterator<Item = [
 }
 
 /// Formats inline code. Empty text stays empty.
-pub fn code(text: &str) -> String {
+pub(crate) fn code(text: &str) -> String {
     if text.is_empty() { String::new() } else { format!("`{text}`") }
 }
 
 /// Formats items as inline code, separated by commas.
-pub fn code_list(items: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+pub(crate) fn code_list(items: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     items.into_iter().map(|item| code(item.as_ref())).collect::<Vec<_>>().join(", ")
 }
 
 /// Escapes the characters in `text` that Markdown would interpret. Parts in backticks are left unchanged, as inline
 /// code.
-pub fn escape(text: &str) -> String {
+pub(crate) fn escape(text: &str) -> String {
     let escape_part = |(index, part): (usize, &str)| match index % 2 {
         0 => part.replace('*', "\\*").replace('<', "\\<").replace("__", "\\_\\_"),
         _ => part.to_owned(),
@@ -32,7 +32,7 @@ pub fn escape(text: &str) -> String {
 }
 
 /// Returns the contents of each fenced code block in the Markdown `page` that is tagged with `language`.
-pub fn examples(page: &str, language: &str) -> Vec<String> {
+pub(crate) fn examples(page: &str, language: &str) -> Vec<String> {
     let mut events = Parser::new(page);
     let mut examples = Vec::new();
     while let Some(event) = events.next() {

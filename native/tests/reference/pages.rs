@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// Returns the Markdown files in `dir` and its subdirectories, sorted by path.
-pub fn pages_under(dir: &Path) -> Vec<PathBuf> {
+pub(crate) fn pages_under(dir: &Path) -> Vec<PathBuf> {
     let mut pages = Vec::new();
     for path in crate::checkout::entries(dir) {
         if path.is_dir() {

@@ -7,11 +7,11 @@ use syn::{Attribute, Fields, GenericArgument, Item, Meta, PathArguments, Type};
 use crate::{markdown, repository};
 
 /// Serializable structs and enums, by name.
-pub struct Types(pub BTreeMap<String, Item>);
+pub(crate) struct Types(pub BTreeMap<String, Item>);
 
 impl Types {
     /// Reads the files and directories at `paths`, which start at the repository.
-    pub fn read(paths: &[&str]) -> Self {
+    pub(crate) fn read(paths: &[&str]) -> Self {
         let mut types = Self(BTreeMap::new());
         for path in paths {
             types.read_path(&repository().join(path));
@@ -47,7 +47,7 @@ impl Types {
     }
 
     /// Describes `root` and every type that it contains, except those in `seen`, which it extends.
-    pub fn sections(&self, root: &str, seen: &mut Vec<String>) -> String {
+    pub(crate) fn sections(&self, root: &str, seen: &mut Vec<String>) -> String {
         let (mut text, mut next) = (String::new(), seen.len());
         seen.push(root.to_owned());
         while let Some(name) = seen.get(next).cloned() {
@@ -65,7 +65,7 @@ impl Types {
     }
 
     /// Returns the name, the type and the meaning of each field.
-    pub fn fields(&self, fields: &Fields, seen: &mut Vec<String>) -> Vec<[String; 3]> {
+    pub(crate) fn fields(&self, fields: &Fields, seen: &mut Vec<String>) -> Vec<[String; 3]> {
         let mut rows = Vec::new();
         for field in fields {
             let serde = arguments(&field.attrs, "serde");

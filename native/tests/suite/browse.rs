@@ -30,7 +30,7 @@ use lab_runtime::live::SessionInfo;
 use crate::{lab, page};
 
 /// A running `dev --http` or `attach`, stopped on drop.
-pub struct Browser {
+pub(crate) struct Browser {
     process: Child,
     pub bootstrap: String,
     pub port: u16,
@@ -40,23 +40,23 @@ pub struct Browser {
 }
 
 /// Returns a name that no other test or run uses.
-pub fn unique(name: &str) -> String {
+pub(crate) fn unique(name: &str) -> String {
     format!("{name}-{}", fastrand::Rng::with_seed(kafka_lab::base::random::random_u64()).u32(..))
 }
 
 impl Browser {
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         match env::var("BROWSE_BOOTSTRAP") {
             Ok(bootstrap) => Self::attach(&bootstrap, &["--allow-writes"]),
             Err(_) => Self::dev(&[]),
         }
     }
 
-    pub fn dev(args: &[&str]) -> Self {
+    pub(crate) fn dev(args: &[&str]) -> Self {
         Self::run(&[&["dev", "--port", "0"], args].concat(), "")
     }
 
-    pub fn attach(bootstrap: &str, args: &[&str]) -> Self {
+    pub(crate) fn attach(bootstrap: &str, args: &[&str]) -> Self {
         Self::run(&[&["attach", "--bootstrap", bootstrap], args].concat(), bootstrap)
     }
 
@@ -82,7 +82,7 @@ impl Browser {
     }
 
     /// Sends a POST, or a GET if there is no `body`. Returns the status and the body.
-    pub fn http(&self, path: &str, headers: &[(&str, &str)], body: Option<String>) -> (u16, Vec<u8>) {
+    pub(crate) fn http(&self, path: &str, headers: &[(&str, &str)], body: Option<String>) -> (u16, Vec<u8>) {
         let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).http_status_as_error(false).build().into();
         let request = http::Request::builder().uri(format!("http://127.0.0.1:{}{path}", self.port));
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
@@ -93,7 +93,7 @@ impl Browser {
         (response.status().as_u16(), response.body_mut().with_config().read_to_vec().unwrap())
     }
 
-    pub fn try_call<C: Call>(&self, request: &C) -> Result<C::Response, (u16, ApiError)> {
+    pub(crate) fn try_call<C: Call>(&self, request: &C) -> Result<C::Response, (u16, ApiError)> {
         let headers = [("Authorization", &*format!("Bearer {}", self.token))];
         match self.http(C::PATH, &headers, Some(serde_json::to_string(request).unwrap())) {
             (200, body) => Ok(serde_json::from_slice(&body).unwrap()),
@@ -102,23 +102,23 @@ impl Browser {
     }
 
     #[track_caller]
-    pub fn call<C: Call>(&self, request: &C) -> C::Response {
+    pub(crate) fn call<C: Call>(&self, request: &C) -> C::Response {
         self.try_call(request).unwrap()
     }
 
     #[track_caller]
-    pub fn assert_rejects<C: Call>(&self, request: &C, status: u16, words: &str) {
+    pub(crate) fn assert_rejects<C: Call>(&self, request: &C, status: u16, words: &str) {
         let error = self.try_call(request).err().expect("the call is rejected");
         assert!(error.0 == status && error.1.error.contains(words), "{error:?}");
     }
 
     /// Returns the options with which a command reaches the cluster.
-    pub fn connection(&self) -> Connection {
+    pub(crate) fn connection(&self) -> Connection {
         self.call(&DescribeCluster {}).connection
     }
 
     /// Creates a topic with a unique name, and waits until its partitions have leaders.
-    pub fn create(&self, name: &str, partitions: i32, settings: &[(&str, &str)]) -> String {
+    pub(crate) fn create(&self, name: &str, partitions: i32, settings: &[(&str, &str)]) -> String {
         let (topic, partitions) = (unique(name), Some(partitions));
         let settings = settings.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
         self.call(&CreateTopic { topic: topic.clone(), partitions, settings, ..CreateTopic::default() });
@@ -128,7 +128,7 @@ impl Browser {
 
     /// Runs a shown command, which must succeed, and returns its output.
     #[track_caller]
-    pub fn shell(&self, command: &str) -> String {
+    pub(crate) fn shell(&self, command: &str) -> String {
         let output = self.try_shell(command);
         assert!(output.status.success(), "{command:.500}: {}", lab::stderr(&output));
         String::from_utf8_lossy(&output.stdout).into_owned()
@@ -136,7 +136,7 @@ impl Browser {
 
     /// Runs a command, which must fail with an error that has all `parts`.
     #[track_caller]
-    pub fn assert_fails(&self, command: &str, parts: &[&str]) {
+    pub(crate) fn assert_fails(&self, command: &str, parts: &[&str]) {
         let output = self.try_shell(command);
         assert!(
             !output.status.success() && parts.iter().all(|it| lab::stderr(&output).contains(it)),
@@ -144,7 +144,7 @@ impl Browser {
         );
     }
 
-    pub fn try_shell(&self, command: &str) -> Output {
+    pub(crate) fn try_shell(&self, command: &str) -> Output {
         let script = self.dir.path().join("script.sh");
         std::fs::write(&script, format!("kafka-lab() {{ \"$LAB\" \"$@\"; }}\n{command}\n")).unwrap();
         let binary = std::path::absolute(Path::new(lab::lab(&[]).get_program())).unwrap();

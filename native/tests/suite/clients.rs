@@ -17,7 +17,7 @@ const CONFLUENT_KAFKA: &str = "2.16.2";
 
 /// Returns a Python interpreter that has `confluent-kafka` with pip's `extras`, such as `[avro]`, or reports a skip. On
 /// first use, creates the virtual environment `name` for it in Cargo's target directory.
-pub fn python_with(name: &str, extras: &str) -> Option<PathBuf> {
+pub(crate) fn python_with(name: &str, extras: &str) -> Option<PathBuf> {
     environment(name, &format!("confluent-kafka{extras}=={CONFLUENT_KAFKA}"), "confluent_kafka")
 }
 

@@ -14,7 +14,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use kafka_lab::client::admin;
 use lab_protocol::wire::{
     api::Request,
     batch::batches,
@@ -118,7 +117,7 @@ fn an_admin_command_succeeds_or_names_its_error() {
     let bootstrap = cluster.bootstrap();
     let act = |words: &str| {
         let action = parse_action(words).expect("an action");
-        admin::perform(&bootstrap, action).map_err(|failure| failure.to_string())
+        kafka_lab::client::clients::perform(&bootstrap, action).map_err(|failure| failure.to_string())
     };
     let rejected = |words: &str, why: &str| {
         let output = act(words).expect_err(words);

@@ -15,7 +15,7 @@ use lab_protocol::{
         metadata_records::{PartitionRecord, TopicRecord},
     },
 };
-use lab_server::{group::record::GroupRecord, metadata::record::MetadataRecord};
+use lab_server::{coordinator::CoordinatorRecord, group::record::GroupRecord, metadata::record::MetadataRecord};
 use lab_storage::{
     disk::Disk,
     log::{Log, LogConfig},

@@ -19,7 +19,7 @@ use lab_protocol::wire::{
 
 /// A function with which the proxy alters a broker's response. It receives the request's header and the response frame,
 /// and returns the frame to send to the client.
-pub type Rewrite = fn(&RequestHead, Bytes) -> Bytes;
+pub(crate) type Rewrite = fn(&RequestHead, Bytes) -> Bytes;
 
 /// The highest version that two older Kafka releases support, for each API that the client commands use. Each row is
 /// (API, version in Kafka 2.8.2 with ZooKeeper, version in Kafka 3.9.1 with KRaft). `None` means that the release lacks
@@ -48,7 +48,7 @@ const NEWEST: [Row; 21] = [
     (ApiKey::DescribeCluster, Some(0), Some(1)),
 ];
 
-pub fn kafka_2_8(request: &RequestHead, response: Bytes) -> Bytes {
+pub(crate) fn kafka_2_8(request: &RequestHead, response: Bytes) -> Bytes {
     if request.api_key == ApiKey::ApiVersions && request.api_version > 3 {
         let rejection = ApiVersionsResponse { error_code: ErrorCode::UnsupportedVersion as i16, ..Default::default() };
         return Records::Parts(frame::response_parts::<ApiVersionsRequest>(0, request.correlation_id, &rejection))
@@ -57,17 +57,17 @@ pub fn kafka_2_8(request: &RequestHead, response: Bytes) -> Bytes {
     limit_versions(request, response, |row| row.1)
 }
 
-pub fn kafka_3_9(request: &RequestHead, response: Bytes) -> Bytes {
+pub(crate) fn kafka_3_9(request: &RequestHead, response: Bytes) -> Bytes {
     limit_versions(request, response, |row| row.2)
 }
 
 /// Rewrites a response so that the broker appears not to support InitProducerId, like a broker from before idempotent
 /// producers (KIP-98).
-pub fn without_init_producer_id(request: &RequestHead, response: Bytes) -> Bytes {
+pub(crate) fn without_init_producer_id(request: &RequestHead, response: Bytes) -> Bytes {
     limit_versions(request, response, |row| row.1.filter(|_| row.0 != ApiKey::InitProducerId))
 }
 
-pub fn full_disk(request: &RequestHead, response: Bytes) -> Bytes {
+pub(crate) fn full_disk(request: &RequestHead, response: Bytes) -> Bytes {
     change::<ProduceRequest>(request, response, |response| {
         for partition in response.responses.iter_mut().flat_map(|topic| &mut topic.partition_responses) {
             partition.error_code = ErrorCode::KafkaStorageError as i16;
@@ -77,7 +77,7 @@ pub fn full_disk(request: &RequestHead, response: Bytes) -> Bytes {
 
 /// Starts a proxy for the broker on `broker_port`, and returns the proxy's address. The proxy passes every response
 /// through `rewrite`, and runs until the test process exits.
-pub fn start(broker_port: u16, rewrite: Rewrite) -> String {
+pub(crate) fn start(broker_port: u16, rewrite: Rewrite) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {

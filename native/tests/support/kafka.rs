@@ -10,7 +10,7 @@ use std::{
 use super::skip;
 
 /// The reference release of Apache Kafka.
-pub const VERSION: &str = include_str!("../../../xtask/kafka-version.txt").trim_ascii();
+pub(crate) const VERSION: &str = include_str!("../../../xtask/kafka-version.txt").trim_ascii();
 /// The scripts of Apache Kafka's distribution that exercises and error pages may run, with their main classes.
 const SCRIPTS: [(&str, &str); 10] = [
     ("kafka-run-class.sh", ""),
@@ -26,14 +26,14 @@ const SCRIPTS: [(&str, &str); 10] = [
 ];
 
 /// A local installation of Apache Kafka's jars, whose tools the tests run with Java.
-pub struct Kafka {
+pub(crate) struct Kafka {
     pub class_path: String,
 }
 
 impl Kafka {
     /// Locates Apache Kafka's jars, or returns `None` if they or Java are missing. Searches those that `cargo xtask`
     /// fetches, `$PEER_DIR/libs`, and the local Maven repository.
-    pub fn find() -> Option<Self> {
+    pub(crate) fn find() -> Option<Self> {
         if Command::new("java").arg("-version").output().is_err() {
             skip::missing_tool("java");
             return None;
@@ -64,7 +64,7 @@ impl Kafka {
     /// Fills `home` with the `bin` and `libs` directories of a distribution, which Maven does not publish. Returns
     /// false, and reports a skip, unless the jars are those that `cargo xtask` fetches.
     #[allow(dead_code, reason = "only the tests of exercises and error pages need a distribution")]
-    pub fn write_distribution(home: &Path) -> bool {
+    pub(crate) fn write_distribution(home: &Path) -> bool {
         let (mut reference, mut worker) = (Vec::new(), Vec::new());
         collect_jars(&fetched("reference"), &mut reference);
         collect_jars(&fetched("connectors"), &mut worker);
@@ -94,7 +94,7 @@ impl Kafka {
         true
     }
 
-    pub fn dump_log(&self, arguments: &[&str], files: &[PathBuf]) -> String {
+    pub(crate) fn dump_log(&self, arguments: &[&str], files: &[PathBuf]) -> String {
         let files: Vec<String> = files.iter().map(|file| file.display().to_string()).collect();
         let output = Command::new("java")
             .args(["-cp", &self.class_path, "org.apache.kafka.tools.DumpLogSegments", "--files", &files.join(",")])

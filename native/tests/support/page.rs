@@ -16,7 +16,7 @@ use lab_runtime::{
 use crate::lab;
 
 /// A test client that plays the web page's role on the cluster's WebSocket, and stores what it receives.
-pub struct Page {
+pub(crate) struct Page {
     stream: BufReader<TcpStream>,
     view: Assembly,
     pub sent: Vec<(EventId, Option<EventId>, FrameFacts)>,
@@ -35,26 +35,26 @@ fn get(port: u16, path: &str, headers: &str) -> BufReader<TcpStream> {
 }
 
 /// Returns the whole response to a GET request, whatever its status.
-pub fn response(port: u16, path: &str) -> String {
+pub(crate) fn response(port: u16, path: &str) -> String {
     let mut text = String::new();
     get(port, path, "Connection: close\r\n").read_to_string(&mut text).unwrap();
     text
 }
 
-pub fn body(port: u16, path: &str) -> String {
+pub(crate) fn body(port: u16, path: &str) -> String {
     let text = response(port, path);
     assert!(text.starts_with("HTTP/1.1 200"), "{text}");
     text.split_once("\r\n\r\n").unwrap().1.to_owned()
 }
 
 impl Page {
-    pub fn open(port: u16) -> Self {
+    pub(crate) fn open(port: u16) -> Self {
         let session: SessionInfo = serde_json::from_str(&body(port, "/api/session")).unwrap();
         Self::open_with(port, &session.token).expect("the server accepts its own token")
     }
 
     /// Opens the WebSocket with `token`. Returns `None` if the server rejects it.
-    pub fn open_with(port: u16, token: &str) -> Option<Self> {
+    pub(crate) fn open_with(port: u16, token: &str) -> Option<Self> {
         let upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
                        Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
         let mut stream = get(port, &format!("/api/live?token={token}"), upgrade);
@@ -80,7 +80,7 @@ impl Page {
 
     /// Reads one WebSocket message from the server, and updates this client's stored state and events with it. The
     /// message must be an unmasked, unfragmented text frame (RFC 6455).
-    pub fn receive(&mut self) {
+    pub(crate) fn receive(&mut self) {
         let mut head = [0; 2];
         self.stream.read_exact(&mut head).unwrap();
         assert_eq!(head[0], 0x81, "a text message");
@@ -112,7 +112,7 @@ impl Page {
         bytes
     }
 
-    pub fn send(&mut self, text: &str) {
+    pub(crate) fn send(&mut self, text: &str) {
         assert!(text.len() < 126);
         // An all-zero mask is valid and leaves the payload unchanged.
         let frame = [&[0x81, 0x80 | text.len() as u8, 0, 0, 0, 0], text.as_bytes()].concat();
@@ -120,7 +120,7 @@ impl Page {
     }
 
     #[track_caller]
-    pub fn until<T>(&mut self, what: &str, ready: impl Fn(&Self) -> Option<T>) -> T {
+    pub(crate) fn until<T>(&mut self, what: &str, ready: impl Fn(&Self) -> Option<T>) -> T {
         let began = Instant::now();
         loop {
             if let Some(value) = ready(self) {
@@ -133,14 +133,14 @@ impl Page {
 
     /// Returns the server's response to the request with this `id`: `None` if it has not arrived, `Some(None)` for
     /// success, or `Some(Some(message))` for an error.
-    pub fn response(&self, id: u64) -> Option<Option<String>> {
+    pub(crate) fn response(&self, id: u64) -> Option<Option<String>> {
         self.responses.iter().find_map(|response| match response {
             ServerMessage::Done { id: response_id, error } if *response_id == id => Some(error.clone()),
             _ => None,
         })
     }
 
-    pub fn view(&self) -> &ClusterView {
+    pub(crate) fn view(&self) -> &ClusterView {
         self.view.view()
     }
 }

@@ -14,7 +14,7 @@ const CLUSTER: u16 = 5;
 
 /// Returns the first broker port for a new test cluster. The five ports starting there are free, and so are the five
 /// ports starting 100 higher, which are for the controllers.
-pub fn free_ports() -> u16 {
+pub(crate) fn free_ports() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     // Concurrent test binaries start at different points in the range 20,000 to 32,000.
     let begin = (std::process::id() % 60) as u16 * 2 * CONTROLLERS_AFTER;

@@ -13,7 +13,7 @@ const FILE_VARIABLE: &str = "LAB_SKIPPED";
 /// With `CI=true`, this panics instead, unless the test runs under `cargo xtask test`. That command decides itself
 /// whether a skip is a failure, because it knows whether the tool can be installed.
 #[track_caller]
-pub(super) fn missing_tool(tool: &str) {
+pub(crate) fn missing_tool(tool: &str) {
     let must_run = env::var("CI").is_ok_and(|ci| ci == "true") && env::var_os(FILE_VARIABLE).is_none();
     assert!(!must_run, "this test needs {tool}, and CI may not skip it. `cargo xtask tools` installs the tools.");
     report(tool, "tool");
@@ -22,14 +22,14 @@ pub(super) fn missing_tool(tool: &str) {
 /// Reports that the current test is skipped because it needs something that cannot be installed. `what` names the
 /// requirement, such as root privileges.
 #[track_caller]
-pub(super) fn unavailable(what: &str) {
+pub(crate) fn unavailable(what: &str) {
     report(what, "environment");
 }
 
 /// Returns whether the current test, which is too slow for the default run, must be skipped, and reports that.
 /// `cargo xtask test --full` runs it.
 #[track_caller]
-pub(super) fn unless_full_run() -> bool {
+pub(crate) fn unless_full_run() -> bool {
     let is_skipped = env::var_os("LAB_FULL").is_none();
     if is_skipped {
         unavailable("--full");

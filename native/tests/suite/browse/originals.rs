@@ -13,7 +13,7 @@ use super::{
     unique,
 };
 
-pub fn letter(topic: &str, offset: i64, key: Option<&str>, value: Option<&str>) -> Value {
+pub(crate) fn letter(topic: &str, offset: i64, key: Option<&str>, value: Option<&str>) -> Value {
     let origin = [("topic", topic), ("partition", "0"), ("offset", &offset.to_string())]
         .map(|(name, value)| json!([format!("__streams.errors.{name}"), value]));
     json!({ "key": key, "value": value, "headers": origin })

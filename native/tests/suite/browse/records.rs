@@ -11,14 +11,14 @@ use serde_json::{Value, json};
 
 use super::{Browser, lab, topics, unique};
 
-pub fn fill(browser: &Browser, topic: &str, records: impl IntoIterator<Item = Value>) {
+pub(crate) fn fill(browser: &Browser, topic: &str, records: impl IntoIterator<Item = Value>) {
     let lines: String = records.into_iter().map(|record| format!("{record}\n")).collect();
     std::fs::write(browser.dir.path().join("input"), lines).unwrap();
     browser.shell(&format!("kafka-lab produce {topic} --input json --bootstrap $B < input"));
 }
 
 /// Follows a scan to its end. Returns the records and the number that were examined.
-pub fn read_all(browser: &Browser, mut request: ReadRecords) -> (Vec<Record>, u64) {
+pub(crate) fn read_all(browser: &Browser, mut request: ReadRecords) -> (Vec<Record>, u64) {
     let (mut records, mut scanned) = (Vec::new(), 0);
     loop {
         let page = browser.call(&request);
@@ -43,7 +43,7 @@ fn read_page(browser: &Browser, request: &ReadRecords) -> Page {
     page
 }
 
-pub fn query(topic: &str, seek: Seek, filter: &str) -> ReadRecords {
+pub(crate) fn query(topic: &str, seek: Seek, filter: &str) -> ReadRecords {
     ReadRecords { topic: topic.into(), seek, filter: filter.into(), limit: 40, ..ReadRecords::default() }
 }
 
@@ -51,7 +51,7 @@ fn keys(records: &[Record]) -> Vec<i64> {
     records.iter().map(|record| record.key.as_ref().unwrap().text.parse().unwrap()).collect()
 }
 
-pub fn printed(lines: &str) -> Vec<Value> {
+pub(crate) fn printed(lines: &str) -> Vec<Value> {
     lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 

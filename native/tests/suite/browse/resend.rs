@@ -23,7 +23,7 @@ use super::{
 /// Their stack traces are shortened to two frames for each exception.
 const CAPTURED: &str = include_str!("dead-letters.jsonl");
 
-pub fn preview(browser: &Browser, request: &Resend) -> Preview {
+pub(crate) fn preview(browser: &Browser, request: &Resend) -> Preview {
     let mut preview = browser.call(&PreviewResend(request.clone()));
     while let Some(next) = preview.continuation(request) {
         preview.add(browser.call(&PreviewResend(next)));
@@ -31,7 +31,7 @@ pub fn preview(browser: &Browser, request: &Resend) -> Preview {
     preview
 }
 
-pub fn send(browser: &Browser, request: &Resend) -> Run {
+pub(crate) fn send(browser: &Browser, request: &Resend) -> Run {
     let preview = preview(browser, request);
     assert_eq!(preview.obstacles, []);
     finish(browser, StartResend { request: preview.fixed(request), planned: preview.routes.records() })

@@ -87,7 +87,7 @@ fn each_format_is_encoded_decoded_and_filtered() {
 }
 
 /// Sends a request such as `PUT config/a` to the registry.
-pub fn rest(browser: &Browser, line: &str, body: &Value) -> Value {
+pub(crate) fn rest(browser: &Browser, line: &str, body: &Value) -> Value {
     let url = browser.call(&DescribeCluster {}).connection.schema_registry_url.unwrap();
     let (method, path) = line.split_once(' ').unwrap();
     let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
@@ -99,7 +99,7 @@ pub fn rest(browser: &Browser, line: &str, body: &Value) -> Value {
 }
 
 /// Registers a record with one field of type `long`.
-pub fn register(browser: &Browser, subject: &str, field: &str) -> Value {
+pub(crate) fn register(browser: &Browser, subject: &str, field: &str) -> Value {
     let schema = json!({ "type": "record", "name": "R", "fields": [{ "name": field, "type": "long" }] });
     rest(browser, &format!("POST subjects/{subject}/versions"), &json!({ "schema": schema.to_string() }))
 }

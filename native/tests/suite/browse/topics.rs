@@ -8,7 +8,7 @@ use lab_browse::{
 use super::{Browser, lab, unique};
 
 /// Waits until the broker's metadata shows a change.
-pub fn until(browser: &Browser, topic: &str, is_done: impl Fn(&Topic) -> bool) -> Topic {
+pub(crate) fn until(browser: &Browser, topic: &str, is_done: impl Fn(&Topic) -> bool) -> Topic {
     lab::until("the topic to change", || browser.try_call(&DescribeTopic { topic: topic.into() }).ok().filter(&is_done))
 }
 

@@ -11,7 +11,7 @@ use super::{
 };
 
 /// The options of a cluster with one controller, which fences a silent broker after 3 s.
-pub const QUICK_FENCING: [&str; 3] =
+pub(crate) const QUICK_FENCING: [&str; 3] =
     ["--controllers=1", "--config=broker.session.timeout.ms=3000", "--config=broker.heartbeat.interval.ms=500"];
 
 /// Asserts that `line` fails with `cause`, and changes neither the nodes nor their processes.
@@ -25,18 +25,18 @@ fn rejected(cluster: &Cluster, line: &str, cause: &str) {
 }
 
 #[track_caller]
-pub fn run(cluster: &Cluster, line: &str) -> String {
+pub(crate) fn run(cluster: &Cluster, line: &str) -> String {
     cluster.control(&line.split(' ').collect::<Vec<_>>())
 }
 
 #[track_caller]
-pub fn tool(cluster: &Cluster, line: &str) {
+pub(crate) fn tool(cluster: &Cluster, line: &str) {
     let mut tool = super::lab::lab(&["tool", "--dir"]);
     let output = tool.arg(cluster.dir.path()).args(line.split(' ')).output().unwrap();
     assert!(output.status.success(), "{line}: {}", stderr(&output));
 }
 
-pub fn create(cluster: &Cluster, topic: &str, replicas: &str) {
+pub(crate) fn create(cluster: &Cluster, topic: &str, replicas: &str) {
     tool(cluster, &format!("kafka-topics --create --topic {topic} --replica-assignment {replicas}"));
     run(cluster, &format!("produce {topic} --value coffee"));
 }
@@ -52,7 +52,7 @@ fn restart(cluster: &mut Cluster) {
     cluster.restart();
 }
 
-pub fn node(cluster: &Cluster, id: i32) -> Option<Value> {
+pub(crate) fn node(cluster: &Cluster, id: i32) -> Option<Value> {
     cluster.status()["nodes"].as_array()?.iter().find(|node| node["id"] == id).cloned()
 }
 

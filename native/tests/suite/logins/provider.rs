@@ -17,16 +17,16 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned, pki_types::PrivateKeyD
 use serde_json::{Value, json};
 
 /// The client secret of every client ID.
-pub const SECRET: &str = "a-secret";
+pub(crate) const SECRET: &str = "a-secret";
 
-pub struct Provider {
+pub(crate) struct Provider {
     pub url: String,
     /// The self-signed certificate for HTTPS, in PEM format.
     pub certificate: String,
     state: Arc<Mutex<State>>,
 }
 
-pub struct State {
+pub(crate) struct State {
     pub lifetime: Duration,
     pub is_down: bool,
     pub key_requests: usize,
@@ -38,7 +38,7 @@ pub struct State {
 impl Provider {
     /// Starts a provider whose URL has the `scheme` http or https.
     #[allow(deprecated, reason = "ring has no post-quantum key exchange")]
-    pub fn start(scheme: &str) -> Self {
+    pub(crate) fn start(scheme: &str) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("{scheme}://{}", listener.local_addr().unwrap());
         let own = rcgen::generate_simple_self_signed(["127.0.0.1".into()]).unwrap();
@@ -61,7 +61,7 @@ impl Provider {
         Self { url, certificate: own.cert.pem(), state }
     }
 
-    pub fn state(&self) -> MutexGuard<'_, State> {
+    pub(crate) fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap()
     }
 }
@@ -83,17 +83,17 @@ fn serve(socket: impl Read + Write, state: &Mutex<State>) -> Option<()> {
 
 impl State {
     /// Replaces the key with one of another ID.
-    pub fn rotate(&mut self) {
+    pub(crate) fn rotate(&mut self) {
         self.key = (new_key(), self.key.1 + 1);
     }
 
-    pub fn jwks(&self) -> Value {
+    pub(crate) fn jwks(&self) -> Value {
         let (x, y) = self.key.0.der_bytes()[1..].split_at(32);
         let (kid, x, y) = (self.key.1.to_string(), BASE64_URL.encode(x), BASE64_URL.encode(y));
         json!({ "keys": [{ "kty": "EC", "crv": "P-256", "kid": kid, "x": x, "y": y }] })
     }
 
-    pub fn token(&self, subject: &str) -> String {
+    pub(crate) fn token(&self, subject: &str) -> String {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap();
         let claims = json!({ "sub": subject, "iat": now.as_secs(), "exp": (now + self.lifetime).as_secs_f64() });
         let header = json!({ "alg": "ES256", "kid": self.key.1.to_string() });
