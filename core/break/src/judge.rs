@@ -62,7 +62,7 @@ impl Measures {
         self.harms.iter().find(|harm| harm.kind == kind)
     }
 
-    pub fn records(&self, kind: HarmKind) -> u64 {
+    pub(crate) fn records(&self, kind: HarmKind) -> u64 {
         self.harm(kind).map_or(0, |harm| harm.records)
     }
 }

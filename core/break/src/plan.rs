@@ -62,7 +62,7 @@ pub(crate) enum Need {
 }
 
 impl Plan {
-    pub fn named(name: &str) -> Option<&'static Self> {
+    pub(crate) fn named(name: &str) -> Option<&'static Self> {
         PLANS.iter().find(|plan| plan.name == name)
     }
 

@@ -33,7 +33,7 @@ impl Command {
     }
 
     /// Adds an option such as `--partitions` with its value.
-    pub fn option(mut self, name: &str, value: impl ToString) -> Self {
+    pub(crate) fn option(mut self, name: &str, value: impl ToString) -> Self {
         let value = value.to_string();
         let separator = if value.starts_with('-') { '=' } else { ' ' };
         self.options.push(format!("{name}{separator}{}", quote(&value)));

@@ -232,7 +232,7 @@ pub enum State {
 }
 
 impl State {
-    pub const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::Plain,
         Self::Committed,
         Self::Aborted,
@@ -380,7 +380,7 @@ pub enum ExportFormat {
 
 impl Export {
     /// Returns the request that reads the first page of the same records.
-    pub fn reading(&self) -> ReadRecords {
+    pub(crate) fn reading(&self) -> ReadRecords {
         let Self { topic, partition, seek, filter, schemas, formats, latest_per_key, .. } = self.clone();
         ReadRecords { topic, partition, seek, filter, limit: 0, schemas, formats, latest_per_key }
     }

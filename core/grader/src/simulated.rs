@@ -166,11 +166,6 @@ impl Simulation {
         self.world.now().as_ms()
     }
 
-    /// Describes what the round is doing.
-    pub fn progress(&self) -> String {
-        self.grader.progress()
-    }
-
     /// Runs the cluster and the grader until the runtime has something to do.
     pub fn advance(&mut self) -> Next {
         loop {

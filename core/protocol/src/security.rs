@@ -29,7 +29,7 @@ pub enum SecurityProtocol {
 }
 
 impl SecurityProtocol {
-    pub const ALL: [Self; 4] = [Self::Plaintext, Self::Ssl, Self::SaslPlaintext, Self::SaslSsl];
+    pub(crate) const ALL: [Self; 4] = [Self::Plaintext, Self::Ssl, Self::SaslPlaintext, Self::SaslSsl];
 
     pub const fn name(self) -> &'static str {
         match self {

@@ -153,7 +153,7 @@ pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties
 
 /// Like [`format()`], but the levels in `features` replace the default levels of those features. A feature at level 0
 /// has no record (Kafka: `BootstrapMetadata.fromVersions`).
-pub fn format_with(
+pub(crate) fn format_with(
     disk: &mut dyn Disk,
     config: &NodeConfig,
     features: &BTreeMap<String, i16>,

@@ -66,7 +66,7 @@ pub fn files(folder: &str) -> Vec<PathBuf> {
 
 /// Describes how the actual output `printed` differs from the golden file `expected`, showing each differing line with
 /// the script command that produced it. If the line counts differ, shows only a few lines from the first difference.
-pub fn difference(printed: &str, expected: &str) -> String {
+pub(crate) fn difference(printed: &str, expected: &str) -> String {
     let [got, required]: [Vec<&str>; 2] = [printed, expected].map(|text| text.lines().collect());
     let mut differing: Vec<usize> =
         (0..got.len().max(required.len())).filter(|&i| got.get(i) != required.get(i)).collect();

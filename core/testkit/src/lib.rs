@@ -13,7 +13,7 @@ pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_handler: impl Fn(
 
 /// Runs the test script `text`, passing each command to `handler`, which executes it and returns the output. Returns the
 /// script with the actual output after each `----` line. Lines that start with `#` are comments.
-pub fn run_script(text: &str, mut handler: impl FnMut(&str) -> String) -> String {
+pub(crate) fn run_script(text: &str, mut handler: impl FnMut(&str) -> String) -> String {
     let mut message = String::new();
     for block in text.split("\n\n") {
         let block = block.trim_matches('\n');

@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-pub const FILE: &str = "merged.toml";
+pub(crate) const FILE: &str = "merged.toml";
 const TEXT: &str = include_str!("../../merged.toml");
 
 /// One table of `merged.toml`.

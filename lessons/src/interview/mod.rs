@@ -161,7 +161,7 @@ pub fn test_questions(lesson: &Lesson) -> Vec<&Template> {
 impl Round {
     /// Returns the name of the lesson that the first question comes from, and then that of the follow-up, if there is
     /// one.
-    pub fn into_lessons(self) -> impl Iterator<Item = String> {
+    pub(crate) fn into_lessons(self) -> impl Iterator<Item = String> {
         [Some(self.first), self.second].into_iter().flatten().map(|item| item.lesson)
     }
 

@@ -83,7 +83,7 @@ impl Question {
 
     /// Returns sample replies that must be graded as wrong, for testing the grading. Each is close to the correct
     /// reply: a wrong option or number, one option too many or too few, or two adjacent events swapped.
-    pub fn wrong(&self) -> Vec<Reply> {
+    pub(crate) fn wrong(&self) -> Vec<Reply> {
         let all = 0..self.options.len();
         match (self.kind, self.right()) {
             (Kind::Number, _) => {

@@ -87,57 +87,11 @@ impl Progress {
         }
     }
 
-    /// Returns the name of the first unmet goal, which is the one that hints are given for. Returns `None` if all goals
-    /// are met.
-    pub(crate) fn failing(&self, lesson: &Lesson) -> Option<String> {
-        self.goals(lesson).into_iter().find(|goal| !goal.met).map(|goal| goal.name)
-    }
-
-    /// Returns the commands that achieve the first unmet goal on the learner's behalf. They are available only after
-    /// the learner has used all three hints.
-    ///
-    /// Returns `None` if hints remain, the goal has no such commands, or a `{placeholder}` in them has no value yet.
-    /// Returns `Some(Err(..))` if the commands cannot be parsed.
-    pub fn help(&self, lesson: &Lesson) -> Option<Result<Vec<line::Line>, String>> {
-        let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
-        let text = lesson.goals.iter().find(|goal| goal.name == failing)?.offer.as_ref()?;
-        let variables = self.variables(lesson);
-        variables.knows(text).then(|| line::split(text).map(|text| line::read(&variables.fill(text), &[])).collect())
-    }
-
     /// Returns the current values of all variables that the lesson's text may use.
     pub fn variables(&self, lesson: &Lesson) -> Variables {
         let mut variables = self.facts.clone();
         let _ = variables.define(&lesson.live, &self.evidence);
         variables
-    }
-
-    /// Returns the names of the page's panels, such as `timeline`, that are visible at the current step. These are the
-    /// panels in the `show` lists of the lesson and of its steps so far.
-    ///
-    /// If every step specifies a diagram, all panels are visible.
-    pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
-        if lesson.has_scenes() {
-            return crate::format::model::REGIONS.to_vec();
-        }
-        let steps = lesson.steps.iter().take(self.step + 1).flat_map(|step| &step.show);
-        lesson.show.iter().chain(steps).map(String::as_str).collect()
-    }
-
-    /// Returns the action buttons that the current lesson step offers, as (label, commands that the button runs). The
-    /// commands are an `Err` if they cannot be parsed. A button is omitted until every `{placeholder}` in its label and
-    /// commands has a value.
-    pub fn offers(&self, lesson: &Lesson) -> Vec<(String, Result<Vec<line::Line>, String>)> {
-        let Some(step) = lesson.steps.get(self.step) else { return Vec::new() };
-        let labels = lesson.words.items(&format!("step.{}", step.name));
-        let variables = self.variables(lesson);
-        let offer = |(label, text): (&String, &String)| {
-            let lines = line::split(text).map(|text| line::read(&variables.fill(text), &[]));
-            // Button labels are plain text.
-            (variables.fill(label).replace('`', ""), lines.collect())
-        };
-        let known = |(label, text): &(&String, &String)| variables.knows(label) && variables.knows(text);
-        labels.iter().zip(&step.offer).filter(known).map(offer).collect()
     }
 
     /// Returns the partition that the current lesson step focuses on. Returns `None` if there is none, or if its name

@@ -248,7 +248,7 @@ impl Domain {
     }
 
     /// Whether a knob may have this value. A word is put into script lines, so it may not contain their syntax.
-    pub fn contains(&self, value: &Value) -> bool {
+    pub(crate) fn contains(&self, value: &Value) -> bool {
         match (self, value) {
             (Self::Word, Value::Text(word)) => {
                 let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');

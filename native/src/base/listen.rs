@@ -144,11 +144,6 @@ impl<S: Bind> Sockets<S> {
 }
 
 impl Sockets {
-    /// Wraps a socket that the caller has bound.
-    pub(crate) fn of(main: StdListener) -> io::Result<Self> {
-        Ok(Self { address: main.local_addr()?, main, ipv6_loopback: Ipv6Loopback::Absent })
-    }
-
     /// Registers the sockets with the current event loop.
     pub(crate) fn incoming(self) -> io::Result<Incoming> {
         let register = |socket: StdListener| {

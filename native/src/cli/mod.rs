@@ -230,7 +230,6 @@ struct Running {
 }
 
 /// Returns the definition of all commands and options, from which the command reference is generated.
-#[doc(hidden)]
 pub fn command() -> clap::Command {
     Cli::command()
 }

@@ -19,14 +19,10 @@ use lab_runtime::{
     job::JobResult,
     machine::{Ctx, Input, Machine, Numbering, Outbox},
     trace::Event,
-    view::{Action, ClientView, ConsumerView, ProducerView},
+    view::{Action, ClientView, ProducerView},
 };
 use lab_sim::program::{Process, Program};
-use tokio::{
-    runtime::Builder,
-    task::LocalSet,
-    time::{Instant, timeout},
-};
+use tokio::{runtime::Builder, task::LocalSet, time::timeout};
 
 pub(crate) use self::tally::Tally;
 use crate::{
@@ -138,7 +134,7 @@ impl RunningProducer {
         self.0.take_events()
     }
 
-    pub fn view(&self) -> ProducerView {
+    pub(crate) fn view(&self) -> ProducerView {
         self.0.read(|producer, _, _| producer.view())
     }
 
@@ -288,10 +284,6 @@ impl RunningConsumer {
         Ok(Self(drive(config.id, clock, outbox, |ctx| Consumer::start(config, ctx)).secured_for(target)))
     }
 
-    pub fn view(&self) -> ConsumerView {
-        self.0.read(|consumer, _, _| consumer.view())
-    }
-
     /// Waits briefly for records. The result is empty if none arrived.
     pub async fn poll(&self) -> Vec<FetchedRecord> {
         let records = self.0.with(|consumer, ctx| consumer.poll(ctx));
@@ -331,26 +323,6 @@ impl RunningConsumer {
     /// Returns an error message if the consumer is stuck at a record batch that it cannot decode, and otherwise `None`.
     pub(crate) fn unreadable(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.unreadable())
-    }
-
-    /// Closes the consumer: commits its offsets and leaves its group, if it has one. Returns after at most 5 seconds,
-    /// even if the group coordinator has not responded.
-    pub async fn close(&self) {
-        self.begin_close();
-        let until = Instant::now() + CLOSE_WITHIN;
-        while !self.is_closed() && Instant::now() < until {
-            self.wait_for_activity().await;
-        }
-    }
-
-    /// Starts closing the consumer, which commits its offsets and leaves its group. Unlike [`Self::close`], this
-    /// returns without waiting.
-    pub(crate) fn begin_close(&self) {
-        self.0.step(Input::Shutdown);
-    }
-
-    pub(crate) fn is_closed(&self) -> bool {
-        self.0.read(|consumer, _, _| consumer.is_closed())
     }
 }
 

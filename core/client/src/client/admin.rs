@@ -49,11 +49,6 @@ impl Admin {
         }
     }
 
-    /// The most recent error of an operation.
-    pub fn last_error(&self) -> Option<&str> {
-        self.links.request_error().or(self.last_error.as_deref())
-    }
-
     fn drive(&mut self, ctx: &mut Ctx<'_>) {
         self.links.expire(ctx);
         for event in self.links.take_events(ctx) {

@@ -176,7 +176,7 @@ pub enum GroupProtocol {
 }
 
 impl GroupProtocol {
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Classic => "classic",
             Self::Consumer => "consumer",

@@ -26,7 +26,7 @@ impl Partitioner {
         }
     }
 
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         [Self::Murmur2Random, Self::ConsistentRandom].into_iter().find(|partitioner| partitioner.name() == text)
     }
 

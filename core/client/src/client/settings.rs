@@ -125,7 +125,7 @@ impl ProducerConfig {
     /// Some settings describe the simulated application rather than Kafka's producer. `transaction` is the time in
     /// milliseconds after which the application commits, or `manual`. With `aborts=N`, it aborts one in N transactions. With
     /// `deletes=N`, one in N generated records is a tombstone.
-    pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+    pub(crate) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         self.apply_setting(Setting { name, value, origin: Origin::Scenario })
     }
 

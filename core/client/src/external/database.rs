@@ -52,7 +52,7 @@ impl Unique {
     }
 
     /// Whether the rows `a` and `b` would violate this unique constraint if they were in the same table.
-    pub fn conflicts(self, a: &Row, b: &Row) -> bool {
+    pub(crate) fn conflicts(self, a: &Row, b: &Row) -> bool {
         match self {
             Self::Off => false,
             Self::Id => a.id == b.id,

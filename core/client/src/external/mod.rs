@@ -28,7 +28,7 @@ use self::{
 };
 pub use self::{
     database::{TableSpec, Unique},
-    protocol::{describe, summarize},
+    protocol::summarize,
     schema::Compatibility,
 };
 

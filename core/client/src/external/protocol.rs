@@ -90,14 +90,8 @@ pub(crate) fn encode(message: &impl Serialize) -> Bytes {
     serde_json::to_vec(message).expect("the messages contain no maps").into()
 }
 
-/// Returns a short label for a message to or from an external system, and whether the message is routine. Polls for a
-/// table's changes and their empty responses are routine, and the web page hides them by default.
-pub fn describe(frame: &[u8], is_response: bool) -> (String, bool) {
-    let (label, is_routine, _) = summarize(frame, is_response);
-    (label, is_routine)
-}
-
-/// Like [`describe`], and also returns the facts behind the label.
+/// Returns a short label for a message to or from an external system, whether the message is routine, and the facts behind
+/// the label. Polls for a table's changes and their empty responses are routine, and the web page hides them by default.
 pub fn summarize(frame: &[u8], is_response: bool) -> (String, bool, Option<FrameDetail>) {
     let unreadable = ("an unreadable frame".into(), false, None);
     if is_response {

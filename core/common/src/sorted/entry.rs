@@ -53,15 +53,11 @@ impl<'a, K, V> VacantEntry<'a, K, V> {
 }
 
 impl<'a, K, V> OccupiedEntry<'a, K, V> {
-    pub fn key(&self) -> &K {
-        &self.map.at(self.at).0
-    }
-
     pub fn get(&self) -> &V {
         &self.map.at(self.at).1
     }
 
-    pub fn get_mut(&mut self) -> &mut V {
+    pub(crate) fn get_mut(&mut self) -> &mut V {
         self.map.value_at(self.at)
     }
 
@@ -73,7 +69,7 @@ impl<'a, K, V> OccupiedEntry<'a, K, V> {
         self.remove_entry().1
     }
 
-    pub fn remove_entry(self) -> (K, V) {
+    pub(crate) fn remove_entry(self) -> (K, V) {
         self.map.remove_at(self.at)
     }
 }

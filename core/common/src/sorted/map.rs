@@ -123,7 +123,7 @@ impl<K, V> SortedMap<K, V> {
         Some(self.first_entry()?.remove_entry())
     }
 
-    pub fn pop_last(&mut self) -> Option<(K, V)> {
+    pub(crate) fn pop_last(&mut self) -> Option<(K, V)> {
         Some(self.last_entry()?.remove_entry())
     }
 

@@ -66,13 +66,6 @@ impl<T: Ord> SortedSet<T> {
         self.0.contains_key(item)
     }
 
-    pub fn get<Q: Ord + ?Sized>(&self, item: &Q) -> Option<&T>
-    where
-        T: Borrow<Q>,
-    {
-        Some(self.0.get_key_value(item)?.0)
-    }
-
     /// Returns whether `item` is new.
     pub fn insert(&mut self, item: T) -> bool {
         self.0.insert(item, ()).is_none()
@@ -84,10 +77,6 @@ impl<T: Ord> SortedSet<T> {
         T: Borrow<Q>,
     {
         self.0.remove(item).is_some()
-    }
-
-    pub fn append(&mut self, other: &mut Self) {
-        self.0.append(&mut other.0);
     }
 
     /// Removes and returns the items from `item` on.
@@ -112,10 +101,6 @@ impl<T: Ord> SortedSet<T> {
     pub fn intersection<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> + Clone {
         let (smaller, larger) = if self.len() <= other.len() { (self, other) } else { (other, self) };
         smaller.iter().filter(|item| larger.contains(item))
-    }
-
-    pub fn is_disjoint(&self, other: &Self) -> bool {
-        self.intersection(other).next().is_none()
     }
 
     pub fn is_subset(&self, other: &Self) -> bool {

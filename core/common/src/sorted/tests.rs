@@ -85,7 +85,6 @@ fn a_set_behaves_as_a_b_tree() {
         assert!(a.intersection(&b).eq(x.intersection(&y)));
         assert!(a.difference(&b).eq(x.difference(&y)));
         assert_eq!(a.is_subset(&b), x.is_subset(&y));
-        assert_eq!(a.is_disjoint(&b), x.is_disjoint(&y));
         assert_eq!(a.cmp(&b), x.cmp(&y));
         assert_eq!(format!("{a:?}"), format!("{x:?}"));
     }

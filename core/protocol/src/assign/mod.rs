@@ -55,7 +55,7 @@ pub struct Member {
 }
 
 impl Assignor {
-    pub const ALL: [Self; 4] = [Self::Range, Self::RoundRobin, Self::Sticky, Self::CooperativeSticky];
+    pub(crate) const ALL: [Self; 4] = [Self::Range, Self::RoundRobin, Self::Sticky, Self::CooperativeSticky];
 
     /// Returns the assignor's name in the `protocols` list of a JoinGroup request, such as `range` or
     /// `cooperative-sticky`.
@@ -77,14 +77,17 @@ impl Assignor {
         matches!(self, Self::CooperativeSticky)
     }
 
-    /// Runs this assignor, and returns the partitions assigned to each of `members`. `topics` maps each topic name to
-    /// its partition count. A subscription to a topic that is missing from `topics` is ignored.
-    pub fn assign(self, topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
+    /// Like [`Self::assign_with_racks`], without racks.
+    #[cfg(test)]
+    pub(crate) fn assign(self, topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
         self.assign_with_racks(topics, &ReplicaRacks::new(), members)
     }
 
-    /// Like [`Self::assign`], but gives members the partitions that have a replica in their rack, as far as balance
-    /// allows. As in Java, the round-robin assignor ignores racks.
+    /// Runs this assignor, and returns the partitions assigned to each of `members`. `topics` maps each topic name to
+    /// its partition count. A subscription to a topic that is missing from `topics` is ignored.
+    ///
+    /// Members get the partitions that have a replica in their rack, as far as balance allows. As in Java, the
+    /// round-robin assignor ignores racks.
     pub fn assign_with_racks(
         self,
         topics: &BTreeMap<String, i32>,

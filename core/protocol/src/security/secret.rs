@@ -49,7 +49,7 @@ impl Secret {
         self.source.as_deref()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.text.is_empty()
     }
 }

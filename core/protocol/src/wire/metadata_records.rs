@@ -8,7 +8,7 @@ use super::schema::Schema;
 
 /// Returns the schema of the metadata record whose type ID is `api_key`, or `None` if Kafka Lab does not define that
 /// record type.
-pub fn schema(api_key: i16) -> Option<&'static Schema> {
+pub(crate) fn schema(api_key: i16) -> Option<&'static Schema> {
     SCHEMAS.iter().copied().find(|schema| schema.api_key == Some(api_key))
 }
 

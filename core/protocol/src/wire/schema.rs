@@ -8,8 +8,6 @@ pub struct Versions {
 }
 
 impl Versions {
-    pub const NONE: Self = Self { from: 1, to: 0 };
-
     pub const fn contains(self, version: i16) -> bool {
         self.from <= version && version <= self.to
     }

@@ -19,7 +19,7 @@ pub struct LagSample {
 }
 
 impl LagSample {
-    pub fn lag(self) -> i64 {
+    pub(crate) fn lag(self) -> i64 {
         self.end.saturating_sub(self.committed).max(0)
     }
 }

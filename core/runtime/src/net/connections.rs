@@ -75,12 +75,6 @@ pub struct Connection<C> {
 }
 
 impl<C: Default> Connections<C> {
-    /// Registers a connection regardless of the connection limits.
-    pub fn opened(&mut self, conn: ConnId, peer: String, principal: String, now: Time) {
-        self.quotas.add(&None, &peer);
-        self.insert(conn, peer, Session::new(None, principal), now).admitted = true;
-    }
-
     /// Registers a new connection. Depending on the connection limits, it is admitted, left waiting or closed.
     pub fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, session: Session) {
         let listener = session.listener.clone();

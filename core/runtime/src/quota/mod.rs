@@ -120,7 +120,7 @@ impl QuotaManager {
         self.limits.is_some()
     }
 
-    pub fn window(&self) -> Window {
+    pub(crate) fn window(&self) -> Window {
         self.window
     }
 

@@ -254,7 +254,7 @@ impl Broker {
     }
 
     /// The disk failure that stopped this broker, if any.
-    pub fn failure(&self) -> Option<&str> {
+    pub(crate) fn failure(&self) -> Option<&str> {
         self.replicas.fatal_error().or_else(|| self.raft.failure())
     }
 }

@@ -120,7 +120,7 @@ pub const METADATA_DIR: &str = "__cluster_metadata-0";
 
 /// Builds the error response for a forwarded request that got no response from the controller, with `error` for every
 /// item. Returns `None` if the request is malformed or is not a controller API.
-pub fn error_response(
+pub(crate) fn error_response(
     key: ApiKey,
     version: i16,
     correlation_id: i32,
@@ -245,7 +245,7 @@ impl Controller {
     }
 
     /// The fatal error that stopped this controller, if any.
-    pub fn failure(&self) -> Option<&str> {
+    pub(crate) fn failure(&self) -> Option<&str> {
         self.failure.as_deref().or_else(|| self.raft.failure())
     }
 }

@@ -70,7 +70,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
 
     /// Whether the coordinator is waiting for this partition's high watermark to advance, because a write is pending or
     /// appended records are not yet committed.
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         !self.writes.is_empty() || self.high_watermark < self.last_written
     }
 

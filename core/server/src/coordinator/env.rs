@@ -68,7 +68,7 @@ pub struct Append<S: CoordinatorShard> {
 }
 
 impl<S: CoordinatorShard> Env<'_, '_, S> {
-    pub fn now(&self) -> Time {
+    pub(crate) fn now(&self) -> Time {
         self.ctx.now.mono
     }
 
@@ -76,7 +76,7 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
     /// `then` runs once they are committed or the write fails.
     ///
     /// Even without records, the action waits for all earlier writes, so that no response exposes uncommitted state.
-    pub fn append(&mut self, records: Vec<S::Record>, then: S::Then) {
+    pub(crate) fn append(&mut self, records: Vec<S::Record>, then: S::Then) {
         self.append_within(WriteKind::Nothing, records, then);
     }
 
@@ -91,7 +91,7 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
 
     /// Asks the broker to perform `effect`, such as sending a response, without waiting for pending writes to be
     /// committed.
-    pub fn emit(&mut self, effect: S::Effect) {
+    pub(crate) fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
 
@@ -118,7 +118,7 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
 impl<S: CoordinatorShard> Append<S> {
     /// Returns the record batch to write to the log for this append: uncompressed and timestamped `now_ms`, as in
     /// Kafka's coordinators. Returns `None` if there are neither records nor a transaction marker.
-    pub fn batch(&self, now_ms: i64) -> Option<BatchBuilder> {
+    pub(crate) fn batch(&self, now_ms: i64) -> Option<BatchBuilder> {
         let mut batch = match self.within {
             WriteKind::Nothing => BatchBuilder::new(),
             WriteKind::Transaction { producer_id, producer_epoch, .. } => {

@@ -70,7 +70,7 @@ pub(crate) type Env<'a, 'c> = crate::coordinator::Env<'a, 'c, Shard>;
 impl Env<'_, '_> {
     /// Queues `response` for the client immediately, without waiting for any write to `__consumer_offsets` to be
     /// committed.
-    pub fn respond(&mut self, mut reply: Reply, response: impl Into<GroupResponse>) {
+    pub(crate) fn respond(&mut self, mut reply: Reply, response: impl Into<GroupResponse>) {
         reply.cause = self.ctx.out.cause();
         self.emit(Effect::Answer(reply, response.into()));
     }

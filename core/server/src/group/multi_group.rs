@@ -44,7 +44,7 @@ impl GroupCoordinator {
     ///
     /// With `stable` (the request's `require_stable`), offset commits that are still replicating are awaited and
     /// included. A partition with an offset commit in an open transaction then fails with `UNSTABLE_OFFSET_COMMIT`.
-    pub fn offset_fetch(
+    pub(crate) fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -85,12 +85,13 @@ impl GroupCoordinator {
         }
     }
 
-    /// Handles DeleteGroups. A group that is listed twice gets one result.
-    pub fn delete_groups(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, groups: Vec<String>) {
+    #[cfg(test)]
+    pub(crate) fn delete_groups(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, groups: Vec<String>) {
         self.delete_allowed_groups(ctx, image, reply, groups, Vec::new());
     }
 
-    /// Like [`Self::delete_groups`], and lists the `denied` groups last, with GROUP_AUTHORIZATION_FAILED.
+    /// Handles DeleteGroups. A group that is listed twice gets one result. The `denied` groups come last, with
+    /// GROUP_AUTHORIZATION_FAILED.
     pub(crate) fn delete_allowed_groups(
         &mut self,
         ctx: &mut Ctx,
@@ -129,7 +130,7 @@ impl GroupCoordinator {
         }
     }
 
-    pub fn describe(&self, image: &MetadataImage, version: i16, group_id: &str) -> DescribedGroup {
+    pub(crate) fn describe(&self, image: &MetadataImage, version: i16, group_id: &str) -> DescribedGroup {
         match self.runtime.active(self.runtime.partition_for(image, group_id)) {
             Ok(shard) => shard.describe(version, group_id),
             Err(error) => {
@@ -140,7 +141,7 @@ impl GroupCoordinator {
 
     /// Handles ListGroups. Responds with an error while any of this broker's `__consumer_offsets` partitions is
     /// loading, because the list would be incomplete.
-    pub fn list(&self, request: &ListGroupsRequest) -> ListGroupsResponse {
+    pub(crate) fn list(&self, request: &ListGroupsRequest) -> ListGroupsResponse {
         let mut groups = Vec::new();
         for (partition, _) in self.contexts() {
             match self.runtime.active(partition) {

@@ -58,7 +58,7 @@ struct Pending {
 impl Offsets {
     /// Applies the offset commit record stored at offset `at` of `__consumer_offsets`. A `value` of `None` is a
     /// tombstone, which deletes the committed offset.
-    pub fn replay(&mut self, at: i64, key: &OffsetCommitKey, value: Option<&OffsetCommitValue>) {
+    pub(crate) fn replay(&mut self, at: i64, key: &OffsetCommitKey, value: Option<&OffsetCommitValue>) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         let value = value.map(|value| OffsetAndMetadata::of_record(at, value));
         // A tombstone also removes the offset from open transactions (`OffsetMetadataManager.replay`).
@@ -180,7 +180,7 @@ impl Offsets {
 
     /// Applies the pending offset commits and deletions that are now replicated, so that OffsetFetch returns them. A
     /// change is replicated if its record in `__consumer_offsets` is below `high_watermark`.
-    pub fn commit(&mut self, high_watermark: i64) {
+    pub(crate) fn commit(&mut self, high_watermark: i64) {
         while let Some(pending) = self.pending.pop_front_if(|p| p.at < high_watermark) {
             set(&mut self.committed, &pending.group, pending.partition, pending.value);
         }
@@ -202,10 +202,6 @@ impl Offsets {
             };
         }
         offsets
-    }
-
-    pub fn is_pending(&self) -> bool {
-        !self.pending.is_empty()
     }
 
     /// Returns the offset that `group` has committed for each partition. If `latest` is true, this includes offset

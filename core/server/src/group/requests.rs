@@ -23,7 +23,7 @@ use super::{
 use crate::metadata::image::MetadataImage;
 
 impl GroupCoordinator {
-    pub fn join(&mut self, ctx: &mut Ctx, image: &MetadataImage, caller: Caller, request: &JoinGroupRequest) {
+    pub(crate) fn join(&mut self, ctx: &mut Ctx, image: &MetadataImage, caller: Caller, request: &JoinGroupRequest) {
         let config = Arc::clone(&self.config);
         let timeouts = config.group_min_session_timeout_ms..=config.group_max_session_timeout_ms;
         let rejected = if request.group_id.is_empty() {
@@ -46,7 +46,7 @@ impl GroupCoordinator {
         }
     }
 
-    pub fn sync(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: SyncGroupRequest) {
+    pub(crate) fn sync(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: SyncGroupRequest) {
         let partition = self.runtime.partition_for(image, &request.group_id);
         let rejection = |error: ErrorCode| SyncGroupResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
@@ -67,7 +67,7 @@ impl GroupCoordinator {
         }
     }
 
-    pub fn heartbeat(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: &HeartbeatRequest) {
+    pub(crate) fn heartbeat(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: &HeartbeatRequest) {
         let partition = self.runtime.partition_for(image, &request.group_id);
         let response = |error: ErrorCode| HeartbeatResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
@@ -97,7 +97,7 @@ impl GroupCoordinator {
         }
     }
 
-    pub fn leave(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: LeaveGroupRequest) {
+    pub(crate) fn leave(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: LeaveGroupRequest) {
         let partition = self.runtime.partition_for(image, &request.group_id);
         let rejection = |error: ErrorCode| LeaveGroupResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
@@ -134,7 +134,7 @@ impl GroupCoordinator {
     ///
     /// `response` must already have one entry per requested partition, in request order. Partitions whose entry has an
     /// error are skipped.
-    pub fn offset_commit(
+    pub(crate) fn offset_commit(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -152,7 +152,7 @@ impl GroupCoordinator {
         }
     }
 
-    pub fn offset_delete(
+    pub(crate) fn offset_delete(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,

@@ -28,7 +28,7 @@ pub struct GroupCoordinator {
 }
 
 impl GroupCoordinator {
-    pub fn new(config: Arc<NodeConfig>, now: Time) -> Self {
+    pub(crate) fn new(config: Arc<NodeConfig>, now: Time) -> Self {
         let start = u64::from_be_bytes(*config.incarnation_id.0.first_chunk().expect("an id has 16 bytes"));
         let rng = fastrand::Rng::with_seed(config.seed ^ start ^ 0x6709);
         Self {
@@ -62,11 +62,11 @@ impl GroupCoordinator {
         }
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         self.runtime.deadline().into_iter().chain([self.next_expiry]).min()
     }
 
-    pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub(crate) fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         self.runtime.tick(ctx, image);
         if ctx.now.mono >= self.next_expiry {
             self.next_expiry = ctx.now.mono.plus_ms(self.config.offsets_retention_check_interval_ms.max(1));

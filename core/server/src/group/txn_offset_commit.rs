@@ -41,7 +41,7 @@ impl GroupCoordinator {
     ///
     /// `guard` is set if the transaction coordinator has confirmed that the group's `__consumer_offsets` partition is
     /// in the transaction.
-    pub fn txn_offset_commit(
+    pub(crate) fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,

@@ -29,7 +29,7 @@ impl From<State> for GroupState {
 
 impl GroupCoordinator {
     /// Returns a snapshot, for display, of each classic group that this broker coordinates. `coordinator` is this broker's id.
-    pub fn views(&self, coordinator: NodeId) -> Vec<GroupView> {
+    pub(crate) fn views(&self, coordinator: NodeId) -> Vec<GroupView> {
         let served = self.contexts().filter(|(_, context)| context.is_active());
         let of = |(partition, context): (i32, &CoordinatorContext<Shard>)| -> Vec<GroupView> {
             context.shard.groups().map(|group| self.group_view(coordinator, partition, context, group)).collect()

@@ -68,14 +68,6 @@ impl Acls {
         self.with_ids().map(|(_, acl)| acl)
     }
 
-    pub fn len(&self) -> usize {
-        self.by_id.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.by_id.is_empty()
-    }
-
     pub(crate) fn with_ids(&self) -> impl Iterator<Item = (Uuid, &AclBinding)> {
         let patterns = self.by_pattern.values().flat_map(SortedMap::values);
         patterns.flat_map(|pattern| pattern.0.values().flatten()).map(|(acl, id)| (*id, &**acl))

@@ -8,8 +8,8 @@ use lab_protocol::wire::{
 };
 
 pub(crate) const SET: i8 = 0;
-pub const DELETE: i8 = 1;
-pub const APPEND: i8 = 2;
+pub(crate) const DELETE: i8 = 1;
+pub(crate) const APPEND: i8 = 2;
 pub(crate) const SUBTRACT: i8 = 3;
 
 pub type Rejection = (ErrorCode, Option<String>);
@@ -43,7 +43,7 @@ pub struct ResourceResult {
 }
 
 impl ResourceResult {
-    pub fn new(change: &ResourceChange, result: Result<(), Rejection>) -> Self {
+    pub(crate) fn new(change: &ResourceChange, result: Result<(), Rejection>) -> Self {
         let (code, error_message) = result.err().unwrap_or((ErrorCode::None, None));
         Self { kind: change.kind, name: change.name.clone(), error_code: code.code(), error_message }
     }

@@ -69,7 +69,7 @@ pub struct Value {
 }
 
 impl Value {
-    pub fn source(&self) -> Source {
+    pub(crate) fn source(&self) -> Source {
         self.synonyms.first().map_or(Source::Default, |first| first.source)
     }
 }
@@ -161,7 +161,7 @@ pub(crate) fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey
 
 /// Returns the effective value of the config `key` for `group`, with the sources that set it, for DescribeConfigs
 /// (Kafka: `ConfigHelper.createGroupConfigEntry`).
-pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
+pub(crate) fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
     let mut synonyms = match key.synonyms.first() {
         Some(synonym) => Layers::of(image, node).candidates(synonym.name),
         None => key.default.map_or_else(Vec::new, |value| vec![of_default(key.name, value)]),
@@ -194,21 +194,21 @@ pub struct Layers<'a> {
 }
 
 impl<'a> Layers<'a> {
-    pub fn of(image: &'a MetadataImage, node: &'a NodeConfig) -> Self {
+    pub(crate) fn of(image: &'a MetadataImage, node: &'a NodeConfig) -> Self {
         let of = |resource: ConfigResource| image.all_configs(&resource);
         Self { broker: of(ConfigResource::broker(node.node_id)), cluster: of(ConfigResource::cluster()), node }
     }
 
     /// Returns the effective value of the broker config `name`, with the sources that set it. Also works for a name
     /// that Kafka does not define (Kafka: `ConfigHelper.createBrokerConfigEntry`).
-    pub fn describe(&self, name: &str) -> Value {
+    pub(crate) fn describe(&self, name: &str) -> Value {
         Value { value: self.value(name), synonyms: self.candidates(name) }
     }
 
     /// Returns the effective value of the broker config `name`, from the first source that sets it: the broker's
     /// dynamic configs, the cluster-wide defaults, the properties file, or Kafka's default. Returns `None` if no source
     /// has a value.
-    pub fn value(&self, name: &str) -> Option<String> {
+    pub(crate) fn value(&self, name: &str) -> Option<String> {
         let key = table::key(Scope::Broker, name);
         let default = || key.and_then(|key| key.default).map(str::to_owned);
         let read = |value: &str| match key {
@@ -227,7 +227,7 @@ impl<'a> Layers<'a> {
         self.node.static_value(name).map_or_else(default, |value| read(&value))
     }
 
-    pub fn number(&self, name: &str) -> Option<i64> {
+    pub(crate) fn number(&self, name: &str) -> Option<i64> {
         self.value(name)?.parse().ok()
     }
 

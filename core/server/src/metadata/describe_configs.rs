@@ -11,7 +11,6 @@ use lab_protocol::{
         value,
     },
     wire::{
-        api::ApiKey,
         describe_configs::{
             DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult, DescribeConfigsResponse,
             DescribeConfigsResult, DescribeConfigsSynonym,
@@ -27,7 +26,7 @@ use super::{
     loggers::Loggers,
     topic_name,
 };
-use crate::authorizer::{Access, Authorizer};
+use crate::authorizer::Access;
 
 const LOGGER: i8 = 8;
 
@@ -44,13 +43,7 @@ pub struct DescribeContext<'a> {
 type Rejection = (ErrorCode, String);
 
 /// Handles a DescribeConfigs `request`, and returns a response with the configs of each requested resource, or that
-/// resource's error. `context` supplies the node's state and the requesting principal.
-pub fn describe(context: &DescribeContext<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
-    let authorizer = Authorizer::new(context.node);
-    describe_for(authorizer.access_of(context.image, context.principal, "", ApiKey::DescribeConfigs), context, request)
-}
-
-/// Like [`describe`], with the permissions of a request whose host is known.
+/// resource's error. `context` supplies the node's state.
 pub(crate) fn describe_for(
     access: Access<'_>,
     context: &DescribeContext<'_>,
@@ -248,7 +241,11 @@ impl ResourceQuery<'_> {
 
 /// Handles ListConfigResources: lists the resources of the requested types. All topics and unfenced brokers are listed,
 /// but groups and client metrics subscriptions only if they have configs set.
-pub fn list(image: &MetadataImage, version: i16, request: &ListConfigResourcesRequest) -> ListConfigResourcesResponse {
+pub(crate) fn list(
+    image: &MetadataImage,
+    version: i16,
+    request: &ListConfigResourcesRequest,
+) -> ListConfigResourcesResponse {
     const KINDS: [i8; 5] = [32, 16, LOGGER, 4, 2];
     let served: &[i8] = if version == 0 { &[16] } else { &KINDS };
     if request.resource_types.iter().any(|kind| !served.contains(kind)) {

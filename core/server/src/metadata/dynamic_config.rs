@@ -24,7 +24,7 @@ pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
 ///
 /// # Errors
 /// Kafka's message for the first violation.
-pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: bool) -> Result<(), String> {
+pub(crate) fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: bool) -> Result<(), String> {
     // Config providers are resolved rather than set (Kafka: `resolveVariableConfigs`).
     let names = || proposed.keys().map(String::as_str).filter(|name| !name.starts_with("config.providers"));
     let updates = |name: &str| table::broker_key(name).map(|key| key.update);

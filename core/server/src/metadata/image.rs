@@ -41,7 +41,7 @@ pub enum ResourceType {
 }
 
 impl ResourceType {
-    pub const fn from_code(code: i8) -> Option<Self> {
+    pub(crate) const fn from_code(code: i8) -> Option<Self> {
         match code {
             2 => Some(Self::Topic),
             4 => Some(Self::Broker),
@@ -52,7 +52,7 @@ impl ResourceType {
     }
 
     /// Returns the category of config keys (topic, broker, client metrics or group) that resources of this type accept.
-    pub const fn scope(self) -> Scope {
+    pub(crate) const fn scope(self) -> Scope {
         match self {
             Self::Topic => Scope::Topic,
             Self::Broker => Scope::Broker,
@@ -96,7 +96,7 @@ impl ConfigResource {
     }
 
     /// Returns the resource for the cluster-wide broker defaults.
-    pub fn cluster() -> Self {
+    pub(crate) fn cluster() -> Self {
         Self { kind: ResourceType::Broker, name: String::new() }
     }
 }
@@ -237,7 +237,7 @@ impl MetadataImage {
 
     /// Raises the image's last applied offset to `offset` without changing any metadata. Used to skip log entries that
     /// are not metadata records, such as control records.
-    pub fn advance(&mut self, offset: i64) {
+    pub(crate) fn advance(&mut self, offset: i64) {
         self.offset = self.offset.max(offset);
     }
 
@@ -250,11 +250,11 @@ impl MetadataImage {
     }
 
     /// Whether the broker may lead partitions and join ISRs: it is registered, unfenced and not shutting down.
-    pub fn is_active(&self, id: NodeId) -> bool {
+    pub(crate) fn is_active(&self, id: NodeId) -> bool {
         self.broker(id).is_some_and(BrokerRegistration::is_active)
     }
 
-    pub fn controllers(&self) -> impl Iterator<Item = &ControllerRegistration> {
+    pub(crate) fn controllers(&self) -> impl Iterator<Item = &ControllerRegistration> {
         self.controllers.values()
     }
 
@@ -279,7 +279,7 @@ impl MetadataImage {
         self.topics_by_name.get(name).copied()
     }
 
-    pub fn partition(&self, name: &str, partition: i32) -> Option<&PartitionRegistration> {
+    pub(crate) fn partition(&self, name: &str, partition: i32) -> Option<&PartitionRegistration> {
         self.topic(name)?.partitions.get(&partition)
     }
 
@@ -349,7 +349,7 @@ impl MetadataImage {
 
     /// Returns the value of the quota `key`, such as `producer_byte_rate`, that is set on exactly this `entity`.
     /// Returns `None` if it is not set, even if a default quota would apply.
-    pub fn quota(&self, entity: &QuotaEntity, key: &str) -> Option<f64> {
+    pub(crate) fn quota(&self, entity: &QuotaEntity, key: &str) -> Option<f64> {
         self.quotas.get(entity)?.get(key).map(|&bits| f64::from_bits(bits))
     }
 

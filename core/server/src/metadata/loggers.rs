@@ -25,12 +25,12 @@ impl Default for Loggers {
 }
 
 impl Loggers {
-    pub fn iter(&self) -> impl Iterator<Item = (&'static str, &str)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&'static str, &str)> {
         self.levels.iter().map(|(name, level)| (*name, level.as_str()))
     }
 
     /// Removes and returns the trace events for the log level changes made since the last call.
-    pub fn take_events(&mut self) -> Vec<EventKind> {
+    pub(crate) fn take_events(&mut self) -> Vec<EventKind> {
         std::mem::take(&mut self.news)
     }
 
@@ -39,7 +39,7 @@ impl Loggers {
     ///
     /// # Errors
     /// The request's `resource` name is not this node's id (`node`), or a change is invalid.
-    pub fn change(
+    pub(crate) fn change(
         &mut self,
         node: NodeId,
         resource: &str,

@@ -18,7 +18,7 @@ pub enum EntityType {
 }
 
 impl EntityType {
-    pub fn from_name(name: &str) -> Option<Self> {
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
         match name {
             "client-id" => Some(Self::ClientId),
             "user" => Some(Self::User),
@@ -27,7 +27,7 @@ impl EntityType {
         }
     }
 
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::ClientId => "client-id",
             Self::User => "user",
@@ -86,7 +86,7 @@ type Rejection = (ErrorCode, String);
 
 /// Returns the entries of a DescribeClientQuotas response: each entity that matches the request's filter, with its
 /// quotas. Fails if the filter is invalid (Kafka: `ClientQuotasImage.describe`).
-pub fn describe(
+pub(crate) fn describe(
     quotas: &Quotas,
     request: &describe::DescribeClientQuotasRequest,
 ) -> Result<Vec<describe::EntryData>, Rejection> {

@@ -119,7 +119,7 @@ metadata_records! {
 impl MetadataRecord {
     /// Returns the schema version in which to encode this record. It matches the version that Kafka 4.4.0 writes at
     /// metadata versions 4.3 and 4.4.
-    pub fn version(&self) -> i16 {
+    pub(crate) fn version(&self) -> i16 {
         match self {
             Self::RegisterBroker(_) => 4,
             Self::Partition(_) | Self::PartitionChange(_) => 2,

@@ -10,7 +10,7 @@ use lab_protocol::wire::metadata_records::{
 };
 
 /// The leader id of a partition that has no leader (Kafka: `LeaderConstants.NO_LEADER`).
-pub const NO_LEADER: i32 = -1;
+pub(crate) const NO_LEADER: i32 = -1;
 /// The value of `leader` in a `PartitionChangeRecord` that leaves the partition's leader and leader epoch unchanged
 /// (Kafka: `LeaderConstants.NO_LEADER_CHANGE`).
 pub(crate) const NO_LEADER_CHANGE: i32 = -2;
@@ -62,7 +62,7 @@ pub struct BrokerRegistration {
 
 impl BrokerRegistration {
     /// Whether the broker may lead partitions and join ISRs (Kafka: `ClusterControlManager.isActive`).
-    pub fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         !self.fenced && !self.in_controlled_shutdown
     }
 
@@ -80,7 +80,7 @@ impl BrokerRegistration {
     ///
     /// Falls back to the broker's first address, because Kafka Lab 0.2.0 and earlier always register their only
     /// listener as `PLAINTEXT`.
-    pub fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
+    pub(crate) fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
         self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
     }
 
@@ -309,7 +309,7 @@ impl PartitionRegistration {
 
     /// Returns the `PartitionRecord` that stores this partition's full state, for a new partition or a metadata
     /// snapshot.
-    pub fn to_record(&self, topic_id: Uuid, partition_id: i32) -> PartitionRecord {
+    pub(crate) fn to_record(&self, topic_id: Uuid, partition_id: i32) -> PartitionRecord {
         let some = |list: &[NodeId]| (!list.is_empty()).then(|| numbers(list));
         let eligible_leader_replicas = some(&self.elr);
         bug!(SnapshotWithoutElr => eligible_leader_replicas = None);
@@ -332,7 +332,7 @@ impl PartitionRegistration {
 
     /// Applies a change record. Setting a leader, even the same one, bumps the leader epoch; any change bumps the
     /// partition epoch (Kafka: `PartitionRegistration.merge`).
-    pub fn change(&mut self, change: &PartitionChangeRecord) {
+    pub(crate) fn change(&mut self, change: &PartitionChangeRecord) {
         let set = |to: &mut Vec<NodeId>, from: &Option<Vec<i32>>| {
             if let Some(from) = from {
                 *to = nodes(from);
@@ -360,7 +360,7 @@ impl PartitionRegistration {
     }
 }
 
-pub fn nodes(ids: &[i32]) -> Vec<NodeId> {
+pub(crate) fn nodes(ids: &[i32]) -> Vec<NodeId> {
     ids.iter().copied().map(NodeId).collect()
 }
 

@@ -31,7 +31,7 @@ impl ScramCredential {
         }
     }
 
-    pub fn to_record(&self, user: &str, mechanism: i8) -> UserScramCredentialRecord {
+    pub(crate) fn to_record(&self, user: &str, mechanism: i8) -> UserScramCredentialRecord {
         UserScramCredentialRecord {
             name: user.into(),
             mechanism,
@@ -49,7 +49,7 @@ pub type ScramCredentials = BTreeMap<String, BTreeMap<i8, ScramCredential>>;
 
 /// Builds a response with `error` at the top level and for each requested user (Kafka:
 /// `DescribeUserScramCredentialsRequest.getErrorResponse`).
-pub fn error_response(
+pub(crate) fn error_response(
     request: &DescribeUserScramCredentialsRequest,
     error: ErrorCode,
 ) -> DescribeUserScramCredentialsResponse {
@@ -61,7 +61,7 @@ pub fn error_response(
 
 /// Returns the DescribeUserScramCredentials result for each of `users`, or for every user with a credential if `users`
 /// is empty. A user that is unknown or is listed twice gets an error result (Kafka: `ScramImage.describe`).
-pub fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<DescribeUserScramCredentialsResult> {
+pub(crate) fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<DescribeUserScramCredentialsResult> {
     if users.is_empty() {
         return credentials.keys().map(|user| describe_user(credentials, user)).collect();
     }

@@ -157,7 +157,7 @@ impl Raft {
     /// Starts a controller's replica, which votes and can lead. Fails if the voters are configured and this node is not in
     /// `controller.quorum.voters`. `dir` is the directory for the metadata log and the `quorum-state` file, normally
     /// `__cluster_metadata-0`.
-    pub fn voter(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
+    pub(crate) fn voter(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let is_dynamic = config.supports_dynamic_quorum && config.voters.is_empty();
         if !is_dynamic && !config.voters.iter().any(|v| v.id == config.node_id) {
             return Err(StartError::BadConfig {
@@ -201,7 +201,7 @@ impl Raft {
     }
 
     /// Whether `conn` is an outbound connection that this replica opened to a voter.
-    pub fn owns(&self, conn: ConnId) -> bool {
+    pub(crate) fn owns(&self, conn: ConnId) -> bool {
         self.network.owns(conn)
     }
 
@@ -235,7 +235,7 @@ impl Raft {
 
     /// Returns the time of this replica's next timer, at which the caller must pass `Input::Wake` to `handle_input`.
     /// Returns `None` if no timer is set.
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         self.next_deadline()
     }
 
@@ -245,7 +245,7 @@ impl Raft {
     /// # Errors
     /// [`NotLeader`] if this node is not the leader of `epoch`, or if the disk write fails, in which case the node
     /// resigns.
-    pub fn append(&mut self, ctx: &mut Ctx<'_>, epoch: i32, records: Vec<Bytes>) -> Result<i64, NotLeader> {
+    pub(crate) fn append(&mut self, ctx: &mut Ctx<'_>, epoch: i32, records: Vec<Bytes>) -> Result<i64, NotLeader> {
         let result = self.append_as_leader(ctx, epoch, &records);
         self.drive(ctx);
         result
@@ -253,7 +253,7 @@ impl Raft {
 
     /// Removes and returns the events, such as committed batches and leader changes, that this replica has emitted
     /// since the last call, oldest first.
-    pub fn take_events(&mut self) -> Vec<RaftEvent> {
+    pub(crate) fn take_events(&mut self) -> Vec<RaftEvent> {
         std::mem::take(&mut self.events)
     }
 
@@ -269,7 +269,7 @@ impl Raft {
 
     /// Starts a graceful shutdown: a leader resigns and names its preferred successors. Poll
     /// [`Self::shutdown_complete`] for completion.
-    pub fn shutdown(&mut self, ctx: &mut Ctx<'_>) {
+    pub(crate) fn shutdown(&mut self, ctx: &mut Ctx<'_>) {
         if self.shutdown.is_none() {
             // Use a timeout. Kafka waits indefinitely for a new leader, and hangs if the quorum is lost.
             self.shutdown = Some(ctx.now.mono.plus_ms(self.config.controller_quorum_fetch_timeout_ms));
@@ -287,7 +287,7 @@ impl Raft {
     }
 
     /// Returns the id and address of the quorum's current leader, or `None` if this replica does not know the leader.
-    pub fn leader(&self) -> Option<(NodeId, Endpoint)> {
+    pub(crate) fn leader(&self) -> Option<(NodeId, Endpoint)> {
         self.election.leader.and_then(|id| self.endpoint_of(id))
     }
 
@@ -302,7 +302,7 @@ impl Raft {
     }
 
     /// Returns the name of the listener on which the controllers reach each other.
-    pub fn listener(&self) -> &str {
+    pub(crate) fn listener(&self) -> &str {
         &self.listener
     }
 
@@ -349,7 +349,7 @@ impl Raft {
     /// Returns the fatal error that stopped this replica, or `None` if it is healthy. For example, a log sync failed,
     /// or following the leader would have truncated committed records. A restart clears the error and reloads the state
     /// from disk.
-    pub fn failure(&self) -> Option<&str> {
+    pub(crate) fn failure(&self) -> Option<&str> {
         self.failure.as_deref()
     }
 }

@@ -44,7 +44,7 @@ impl SnapshotKey {
     /// snapshot is never sent to other replicas.
     pub const BOOTSTRAP: Self = Self { end_offset: 0, epoch: 0 };
 
-    pub fn file_name(self) -> String {
+    pub(crate) fn file_name(self) -> String {
         format!("{:020}-{:010}.checkpoint", self.end_offset, self.epoch)
     }
 

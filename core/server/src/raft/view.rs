@@ -58,7 +58,7 @@ impl Raft {
         can_stand.then_some(if is_noted { self.role_timer.since } else { self.now })
     }
 
-    pub fn view(&self) -> RaftView {
+    pub(crate) fn view(&self) -> RaftView {
         let votes = match &self.role {
             Role::Prospective { ballots, .. } | Role::Candidate { ballots, .. } => {
                 ballots.granted.iter().copied().collect()
@@ -82,7 +82,7 @@ impl Raft {
 
     /// Reads about `max_bytes` of whole record batches from the metadata log, starting with the batch that contains
     /// `offset`. Control batches are included. An `offset` below the log start offset reads from the start of the log.
-    pub fn read_batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
+    pub(crate) fn read_batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         self.log.batches(disk, offset.max(self.log.start_offset()), max_bytes)
     }
 

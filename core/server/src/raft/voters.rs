@@ -41,7 +41,7 @@ impl VoterNode {
     }
 
     /// Returns the address of `listener`, or else the voter's first address.
-    pub fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
+    pub(crate) fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
         let named = self.listeners.iter().find(|(name, _)| name == listener);
         named.or(self.listeners.first()).map(|(_, endpoint)| endpoint)
     }

@@ -61,7 +61,7 @@ impl Object {
 
 impl RemoteSegment {
     /// Returns the key of the segment's object with `extension`, such as `log`.
-    pub fn key(&self, extension: &str) -> String {
+    pub(crate) fn key(&self, extension: &str) -> String {
         // No part of a key may start with a period.
         let topic: String = self.topic.trim_start_matches('.').chars().take(TOPIC_IN_KEY_MAX).collect();
         let PartitionKey { topic_id, partition } = self.partition;

@@ -51,7 +51,7 @@ impl ReplicaManager {
     ///
     /// As in Kafka, a client may therefore see a partition in the metadata before the leader broker has created its
     /// replica.
-    pub fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub(crate) fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let mut may_have_created = false;
         for _ in 0..STEP {
             let Some(((kind, key), cause)) = self.pending_changes.pop_first() else { break };
@@ -69,14 +69,14 @@ impl ReplicaManager {
     }
 
     /// Whether any queued partition metadata changes have not yet been applied to this broker's replicas.
-    pub fn is_behind(&self) -> bool {
+    pub(crate) fn is_behind(&self) -> bool {
         !self.pending_changes.is_empty()
     }
 
     /// Brings this broker's replica of one partition in line with the metadata `image`. Opens or creates its log if
     /// needed, and makes it leader or follower. Deletes the replica if the partition is gone or no longer assigned to
     /// this broker.
-    pub fn apply(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
+    pub(crate) fn apply(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         let topic = image.topic_by_id(key.topic_id);
         let registration = topic.and_then(|t| t.partitions.get(&key.partition));
         let (Some(topic), Some(registration)) = (topic, registration) else {

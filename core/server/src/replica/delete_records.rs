@@ -33,7 +33,7 @@ pub struct PlannedDeletion {
 impl ReplicaManager {
     /// Handles a DeleteRecords request by advancing the log start offset of each partition in `topics`. The response is
     /// queued for `take_responses` once all live replicas have advanced theirs too, or after `timeout_ms`.
-    pub fn delete_records(
+    pub(crate) fn delete_records(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,

@@ -193,7 +193,7 @@ impl ReplicaManager {
 
     /// Handles a completed disk sync of a log flush or of the log cleaner. When all syncs of a flush are done, advances
     /// the log's recovery point, or takes the partition offline if one failed.
-    pub fn synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
+    pub(crate) fn synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         if self.move_synced(ctx, token, &result) {
             return;
         }
@@ -233,7 +233,7 @@ impl ReplicaManager {
 
     /// Closes the logs and writes the final checkpoints. Returns whether the shutdown was clean, in which case the next
     /// startup may skip recovery.
-    pub fn close(&mut self, disk: &mut dyn Disk) -> bool {
+    pub(crate) fn close(&mut self, disk: &mut dyn Disk) -> bool {
         self.stop_cleaner(disk);
         self.close_moves(disk);
         let is_healthy = self.is_healthy() || bug!(CleanShutdownAfterFailedSync);

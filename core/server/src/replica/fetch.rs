@@ -130,7 +130,14 @@ impl ReplicaManager {
     /// Executes the Fetch request in `plan`. If the request comes from a follower, also records the follower's
     /// progress. The response is queued for `take_responses`, either now or once there is enough data or `max_wait_ms`
     /// has passed.
-    pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
+    pub(crate) fn fetch(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        plan: FetchPlan,
+        reply: Reply,
+        max_wait_ms: u64,
+    ) {
         super::partitions::uncounted(|| self.assert_idle_unchanged(ctx.disk, image, &plan));
         self.leader_quota.measure(ctx.now.mono);
         if let Some(replica) = plan.replica.filter(|_| self.has_doubts) {

@@ -40,7 +40,7 @@ impl Follower {
 
     /// Returns the milliseconds since the follower was last caught up, or since time zero if it never was. Returns 0 if
     /// the follower is at `leader_end`, the leader's log end offset.
-    pub fn lag_ms(&self, leader_end: i64, now: Time) -> u64 {
+    pub(crate) fn lag_ms(&self, leader_end: i64, now: Time) -> u64 {
         if self.log_end_offset == Some(leader_end) { 0 } else { now.ms_since(self.last_caught_up.unwrap_or_default()) }
     }
 }
@@ -89,7 +89,7 @@ impl Leadership {
     /// Creates the leader's state for a new leader epoch (`Replica.resetReplicaState`). `local` is this broker, and
     /// `leader_end` is its log end offset. If this broker also led the previous epoch, `before` is its state from that
     /// epoch, and the followers' offsets carry over.
-    pub fn begin(
+    pub(crate) fn begin(
         before: Option<Self>,
         local: NodeId,
         replicas: &[NodeId],
@@ -123,7 +123,7 @@ impl Leadership {
 
     /// Applies a confirmed change of `isr` or `replicas` within the same leader epoch. Clears the pending ISR change,
     /// and updates the set of tracked followers. `local` is this leader's broker id.
-    pub fn confirm(&mut self, local: NodeId, replicas: &[NodeId], isr: Vec<NodeId>) {
+    pub(crate) fn confirm(&mut self, local: NodeId, replicas: &[NodeId], isr: Vec<NodeId>) {
         self.isr = isr;
         self.pending = None;
         self.followers.retain(|id, _| replicas.contains(id));
@@ -149,7 +149,7 @@ impl Leadership {
         self.followers.iter().map(|(&id, f)| (id, f))
     }
 
-    pub fn follower(&self, id: NodeId) -> Option<&Follower> {
+    pub(crate) fn follower(&self, id: NodeId) -> Option<&Follower> {
         self.followers.get(&id)
     }
 

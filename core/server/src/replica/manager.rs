@@ -126,17 +126,11 @@ pub(crate) enum CompletedResponse {
 }
 
 impl ReplicaManager {
-    /// Opens this broker's logs in the data directory. After an unclean shutdown, each log is validated and truncated
-    /// where it is corrupt.
+    /// Opens this broker's logs in `dirs`, whose clean shutdown markers have been read. After an unclean shutdown, each
+    /// log is validated and truncated where it is corrupt.
     ///
     /// # Errors
     /// Fails if the data directory itself cannot be read. A single log that cannot be opened is only marked as broken.
-    pub fn open(config: Arc<NodeConfig>, ctx: &mut Ctx, clean_shutdown: bool) -> DiskResult<Self> {
-        let dirs = LogDir::all(&config, clean_shutdown);
-        Self::open_in(dirs, config, ctx)
-    }
-
-    /// Like [`Self::open`], for directories whose clean shutdown markers have been read.
     pub(crate) fn open_in(dirs: Vec<LogDir>, config: Arc<NodeConfig>, ctx: &mut Ctx) -> DiskResult<Self> {
         let now = ctx.now.mono;
         let mut manager = Self {
@@ -206,7 +200,7 @@ impl ReplicaManager {
     }
 
     /// Returns the local replicas of a topic, in partition order.
-    pub fn of_topic(&self, topic_id: Uuid) -> impl Iterator<Item = &Partition> {
+    pub(crate) fn of_topic(&self, topic_id: Uuid) -> impl Iterator<Item = &Partition> {
         let key = |partition| PartitionKey { topic_id, partition };
         self.partitions.range(key(i32::MIN)..=key(i32::MAX)).map(|(_, partition)| partition)
     }
@@ -244,7 +238,7 @@ impl ReplicaManager {
     /// Returns this broker's replica of partition `key` (`ReplicaManager.getPartitionOrError`). Fails with
     /// KAFKA_STORAGE_ERROR if the replica is offline or could not be opened, NOT_LEADER_OR_FOLLOWER if this broker has
     /// no replica, and UNKNOWN_TOPIC_OR_PARTITION if the partition does not exist.
-    pub fn find(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, ErrorCode> {
+    pub(crate) fn find(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, ErrorCode> {
         match self.partitions.get(&key) {
             Some(partition) if partition.offline.is_some() => Err(ErrorCode::KafkaStorageError),
             Some(partition) => Ok(partition),
@@ -373,7 +367,7 @@ impl ReplicaManager {
 
     /// Completes the delayed requests that have timed out, and runs the periodic tasks that are due: ISR shrinking,
     /// checkpoints, retention and log compaction.
-    pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub(crate) fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         while let Some(expired) = self.purgatory.expire(now) {
             match expired {
@@ -430,7 +424,7 @@ impl ReplicaManager {
         self.partitions.range((from, Bound::Unbounded)).take(STEP).map(|(&key, _)| key).collect()
     }
 
-    pub fn deadline(&self) -> Time {
+    pub(crate) fn deadline(&self) -> Time {
         if self.is_behind() {
             return Time::ZERO;
         }

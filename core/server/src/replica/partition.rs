@@ -94,7 +94,7 @@ impl Partition {
     /// Creates this broker's replica of a partition from its `log`. The replica starts as a follower with no leader,
     /// until `apply` is called. `high_watermark` comes from the checkpoint file and may be stale, so it is clamped
     /// between the log's start and end offsets.
-    pub fn new(
+    pub(crate) fn new(
         key: PartitionKey,
         name: TopicPartition,
         dir: String,
@@ -211,7 +211,7 @@ impl Partition {
 
     /// Applies the partition's new state from the controller, and returns what changed: this replica's role, only the
     /// ISR, or nothing. `local` is this broker's id (`Partition.makeLeader`, `makeFollower`).
-    pub fn apply(
+    pub(crate) fn apply(
         &mut self,
         ctx: &mut Ctx,
         local: NodeId,
@@ -333,7 +333,7 @@ impl Partition {
 
     /// Truncates the log to offset `to`, and lowers the high watermark if it is above that. The last removed records
     /// are kept for display. `why` produces the reason for the logged event.
-    pub fn truncate(&mut self, ctx: &mut Ctx, to: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
+    pub(crate) fn truncate(&mut self, ctx: &mut Ctx, to: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
         // A follower's high watermark trails the leader's, so it alone does not show that records are uncommitted. A
         // leader that was elected cleanly has all committed records.
         let is_uncommitted =
@@ -462,7 +462,7 @@ impl Partition {
         }
     }
 
-    pub fn view(&self, disk: &dyn lab_storage::disk::Disk, now: Time) -> ReplicaView {
+    pub(crate) fn view(&self, disk: &dyn lab_storage::disk::Disk, now: Time) -> ReplicaView {
         ReplicaView {
             tail: self.tail(disk),
             segments: self.log.segment_base_offsets().collect(),
@@ -482,7 +482,7 @@ impl Partition {
 
     /// Returns a snapshot of the replica's offsets, ISR and follower progress for display. It omits the records, so it
     /// does not read the disk.
-    pub fn brief_view(&self, now: Time) -> ReplicaView {
+    pub(crate) fn brief_view(&self, now: Time) -> ReplicaView {
         let end = self.log.log_end_offset();
         let leadership = self.leadership();
         let followers = leadership.into_iter().flat_map(Leadership::followers).map(|(id, f)| FollowerView {
@@ -543,7 +543,7 @@ impl Partition {
         records
     }
 
-    pub fn topic_id(&self) -> Uuid {
+    pub(crate) fn topic_id(&self) -> Uuid {
         self.key.topic_id
     }
 }

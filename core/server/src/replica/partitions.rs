@@ -23,47 +23,50 @@ pub struct Partitions {
 }
 
 impl Partitions {
-    pub fn get(&self, key: &PartitionKey) -> Option<&Partition> {
+    pub(crate) fn get(&self, key: &PartitionKey) -> Option<&Partition> {
         count_access();
         self.all.get(key)
     }
 
-    pub fn get_mut(&mut self, key: &PartitionKey) -> Option<&mut Partition> {
+    pub(crate) fn get_mut(&mut self, key: &PartitionKey) -> Option<&mut Partition> {
         count_access();
         self.note_access(*key);
         self.all.get_mut(key)
     }
 
-    pub fn contains_key(&self, key: &PartitionKey) -> bool {
+    pub(crate) fn contains_key(&self, key: &PartitionKey) -> bool {
         count_access();
         self.all.contains_key(key)
     }
 
-    pub fn insert(&mut self, key: PartitionKey, partition: Partition) {
+    pub(crate) fn insert(&mut self, key: PartitionKey, partition: Partition) {
         self.note_access(key);
         self.all.insert(key, partition);
     }
 
-    pub fn remove(&mut self, key: &PartitionKey) -> Option<Partition> {
+    pub(crate) fn remove(&mut self, key: &PartitionKey) -> Option<Partition> {
         count_access();
         self.note_access(*key);
         self.all.remove(key)
     }
 
-    pub fn keys(&self) -> impl Iterator<Item = &PartitionKey> {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &PartitionKey> {
         self.all.keys().inspect(|_| count_access())
     }
 
-    pub fn values(&self) -> impl Iterator<Item = &Partition> {
+    pub(crate) fn values(&self) -> impl Iterator<Item = &Partition> {
         self.all.values().inspect(|_| count_access())
     }
 
-    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
+    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
         self.accessed.extend(std::mem::take(&mut self.watched));
         self.all.values_mut().inspect(|_| count_access())
     }
 
-    pub fn range(&self, range: impl RangeBounds<PartitionKey>) -> impl Iterator<Item = (&PartitionKey, &Partition)> {
+    pub(crate) fn range(
+        &self,
+        range: impl RangeBounds<PartitionKey>,
+    ) -> impl Iterator<Item = (&PartitionKey, &Partition)> {
         self.all.range(range).inspect(|_| count_access())
     }
 

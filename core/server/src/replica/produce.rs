@@ -109,7 +109,7 @@ struct Stored {
 }
 
 impl ReplicaManager {
-    pub fn produce(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: ProducePlan) -> ProduceOutcome {
+    pub(crate) fn produce(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: ProducePlan) -> ProduceOutcome {
         let ProducePlan { mut reply, acks, timeout_ms, version, topics, .. } = plan;
         let mut response = ProduceResponse::default();
         let mut waiting = Vec::new();

@@ -57,7 +57,7 @@ impl SecurityContext<'_> {
 
 /// The SASL, ACL and delegation token APIs. Brokers and controllers pass requests for these APIs to `respond`, which
 /// rejects them because security is disabled.
-pub const APIS: [ApiKey; 9] = [
+pub(crate) const APIS: [ApiKey; 9] = [
     ApiKey::SaslHandshake,
     ApiKey::SaslAuthenticate,
     ApiKey::DescribeAcls,
@@ -69,14 +69,11 @@ pub const APIS: [ApiKey; 9] = [
     ApiKey::DescribeDelegationToken,
 ];
 
-/// Handles an ACL, SASL or delegation token request (`body`) by rejecting it, because security is disabled. Returns the
-/// encoded error response. Returns `None` if the request is malformed or belongs to another API, or if Kafka would
-/// close the connection instead of responding.
-pub fn respond(context: SecurityContext<'_>, body: &Bytes) -> Option<Vec<Part>> {
-    respond_for(context, body, None)
-}
-
-/// Like [`respond`], and checks the sender's permissions in `access` where Kafka does so before it rejects a request.
+/// Handles an ACL, SASL or delegation token request (`body`) by rejecting it, because security is disabled. Checks the
+/// sender's permissions in `access` where Kafka does so first.
+///
+/// Returns the encoded error response. Returns `None` if the request is malformed or belongs to another API, or if Kafka
+/// would close the connection instead of responding.
 pub(crate) fn respond_for(context: SecurityContext<'_>, body: &Bytes, access: Option<Access<'_>>) -> Option<Vec<Part>> {
     match context.reply.api_key {
         ApiKey::SaslHandshake => decode_and_respond::<SaslHandshakeRequest>(context, body, sasl::handshake),

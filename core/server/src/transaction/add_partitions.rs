@@ -76,7 +76,7 @@ impl Shard {
 
     /// Checks that `partition` is in the open transaction of the transactional ID `id`, and that `producer` is that
     /// ID's current producer (KIP-890).
-    pub fn verify(&self, id: &str, producer: Producer, partition: &TopicPartition) -> Result<(), ErrorCode> {
+    pub(crate) fn verify(&self, id: &str, producer: Producer, partition: &TopicPartition) -> Result<(), ErrorCode> {
         let Entry { transaction, .. } = self.validated_entry(id, producer)?;
         if transaction.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);

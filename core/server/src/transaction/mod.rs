@@ -53,7 +53,7 @@ pub struct Producer {
 }
 
 impl Producer {
-    pub const NONE: Self = Self { id: -1, epoch: -1 };
+    pub(crate) const NONE: Self = Self { id: -1, epoch: -1 };
 }
 
 /// The party that is waiting for the result of a transaction coordinator operation.

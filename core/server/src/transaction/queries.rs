@@ -15,7 +15,7 @@ use super::{TRANSACTION_STATE_TOPIC, Transaction, TransactionCoordinator, Transa
 use crate::metadata::image::MetadataImage;
 
 impl TransactionCoordinator {
-    pub fn describe(&self, image: &MetadataImage, transactional_id: String) -> Described {
+    pub(crate) fn describe(&self, image: &MetadataImage, transactional_id: String) -> Described {
         let rejected = |transactional_id, error: ErrorCode| Described {
             error_code: error.code(),
             transactional_id,
@@ -34,7 +34,7 @@ impl TransactionCoordinator {
     }
 
     /// Returns the transactions that this broker coordinates, for display.
-    pub fn views(&self) -> Vec<TransactionView> {
+    pub(crate) fn views(&self) -> Vec<TransactionView> {
         let served = self.contexts().filter(|(_, context)| context.is_active());
         let view = |partition: i32, epoch: i32, (id, transaction): (&str, &Transaction)| TransactionView {
             transactional_id: id.to_owned(),
@@ -58,7 +58,7 @@ impl TransactionCoordinator {
     /// Returns the transactions that this broker coordinates and that pass the filters of a ListTransactions request. A
     /// transaction is listed only if the `matches` callback also returns true for its transactional ID. Fails if this
     /// broker is still loading one of its `__transaction_state` partitions.
-    pub fn list(
+    pub(crate) fn list(
         &self,
         request: &ListTransactionsRequest,
         now_ms: i64,

@@ -28,7 +28,7 @@ pub struct TransactionCoordinator {
 }
 
 impl TransactionCoordinator {
-    pub fn new(config: Arc<NodeConfig>, now: Time) -> Self {
+    pub(crate) fn new(config: Arc<NodeConfig>, now: Time) -> Self {
         Self {
             runtime: CoordinatorRuntime::new(Arc::clone(&config), fastrand::Rng::with_seed(config.seed ^ 0x7278)),
             next_abort: now.plus_ms(config.transaction_abort_timed_out_transaction_cleanup_interval_ms),
@@ -43,17 +43,24 @@ impl TransactionCoordinator {
         self.runtime.contexts()
     }
 
-    pub fn init(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, init: Init, ids: ProducerIds) {
+    pub(crate) fn init(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        asker: Requester,
+        init: Init,
+        ids: ProducerIds,
+    ) {
         let id = init.transactional_id.clone();
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.init(env, asker, init, ids));
     }
 
-    pub fn add_partitions(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, add: Add) {
+    pub(crate) fn add_partitions(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, add: Add) {
         let id = add.transactional_id.clone();
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.add_partitions(env, asker, add));
     }
 
-    pub fn end(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, end: End, ids: ProducerIds) {
+    pub(crate) fn end(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, end: End, ids: ProducerIds) {
         let id = end.transactional_id.clone();
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
@@ -78,7 +85,7 @@ impl TransactionCoordinator {
     /// Returns the coordinator epoch for `transactional_id`, which is the leader epoch of its `__transaction_state`
     /// partition. Returns `None` unless this broker is the active coordinator for that ID. Transaction markers carry
     /// the epoch so that partition leaders can reject a stale coordinator.
-    pub fn epoch(&self, image: &MetadataImage, transactional_id: &str) -> Option<i32> {
+    pub(crate) fn epoch(&self, image: &MetadataImage, transactional_id: &str) -> Option<i32> {
         let partition = self.runtime.partition_for(image, transactional_id);
         self.runtime.context(partition).filter(|context| context.is_active()).map(|context| context.leader_epoch)
     }
@@ -98,13 +105,13 @@ impl TransactionCoordinator {
         Some(timer.checked_at(self.next_abort, self.config.transaction_abort_timed_out_transaction_cleanup_interval_ms))
     }
 
-    pub fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         // A broker that coordinates no partitions needs no periodic checks.
         let checks = self.contexts().next().map(|_| self.next_abort.min(self.next_expiry));
         self.runtime.deadline().into_iter().chain(checks).min()
     }
 
-    pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage, ids: ProducerIds) {
+    pub(crate) fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage, ids: ProducerIds) {
         self.runtime.tick(ctx, image);
         let now = ctx.now.mono;
         if now >= self.next_abort {

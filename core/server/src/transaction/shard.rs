@@ -44,10 +44,6 @@ impl Entry {
     pub(super) fn new(transaction: Transaction) -> Self {
         Self { transaction, pending: None, has_failed_epoch_fence: false }
     }
-
-    pub fn transaction(&self) -> &Transaction {
-        &self.transaction
-    }
 }
 
 /// The action to take when a write to `__transaction_state` is replicated to the ISR or fails.

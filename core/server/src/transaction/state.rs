@@ -77,7 +77,7 @@ pub struct Transaction {
 
 impl Transaction {
     /// Creates the metadata of a new transactional ID.
-    pub fn new(producer_id: i64, timeout_ms: i32, now_ms: i64) -> Self {
+    pub(crate) fn new(producer_id: i64, timeout_ms: i32, now_ms: i64) -> Self {
         Self {
             producer: Producer { id: producer_id, epoch: -1 },
             previous_producer_id: -1,
@@ -103,7 +103,7 @@ impl Transaction {
     ///
     /// `version` is the transaction version. If it is at least 2, the producer epoch is also bumped, which fences late
     /// writes. `next_producer_id` is the ID to switch to on completion, or -1 to keep the current one.
-    pub fn ended(&self, committed: bool, version: i16, next_producer_id: i64, now_ms: i64) -> Self {
+    pub(crate) fn ended(&self, committed: bool, version: i16, next_producer_id: i64, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = if committed { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
         let bumps_epoch = version >= EPOCH_BUMP;
@@ -123,7 +123,7 @@ impl Transaction {
 
     /// Returns a copy of this prepared transaction in the state `CompleteCommit` or `CompleteAbort`, which it reaches
     /// once all its markers have been written (`prepareComplete`).
-    pub fn completed(&self, now_ms: i64) -> Self {
+    pub(crate) fn completed(&self, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = match self.state {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,

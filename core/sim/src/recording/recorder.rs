@@ -77,7 +77,7 @@ impl<S: Sink> Recorder<S> {
         self.write(&Entry::End);
     }
 
-    pub fn sink(&self) -> &S {
+    pub(crate) fn sink(&self) -> &S {
         &self.sink
     }
 

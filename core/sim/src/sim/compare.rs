@@ -116,7 +116,7 @@ fn only_here(events: &[Event], others: &[Event]) -> Vec<Event> {
 
 /// Lists the values that differ between two snapshots of a cluster: partitions first, then node states and the active
 /// controller, then client counters.
-pub fn differences(left: &ClusterView, right: &ClusterView) -> Vec<Difference> {
+pub(crate) fn differences(left: &ClusterView, right: &ClusterView) -> Vec<Difference> {
     let mut found = Differences(Vec::new());
     found.partitions(left, right);
     let ids: SortedSet<NodeId> = left.nodes.iter().chain(&right.nodes).map(|node| node.id).collect();

@@ -67,7 +67,7 @@ pub struct Pending {
 impl ConnFacts {
     /// Returns the oldest request on this connection that is still waiting for a response, if any. Produce requests
     /// with acks=0 are skipped, because they get none.
-    pub fn waiting(&self) -> Option<&Pending> {
+    pub(crate) fn waiting(&self) -> Option<&Pending> {
         self.pending.iter().find(|request| !request.has_no_response)
     }
 }
@@ -147,7 +147,7 @@ pub fn describe(
 
 /// Returns a placeholder summary for a request or response that cannot be decoded. It has only the route and arrival
 /// time from `sent`, and the size `bytes`.
-pub fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
+pub(crate) fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
     FrameFacts {
         encrypted: false,
         from: sent.from,

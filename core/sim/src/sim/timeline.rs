@@ -183,20 +183,19 @@ impl Timeline {
         self.branch_off(self.world.actions().len(), self.world.events.len() as u64);
     }
 
-    /// Reruns the simulation with the same seed and one changed `setting`, such as `min.insync.replicas=1` or
-    /// `P1.acks=0`. The rerun is a new branch of the timeline, and becomes the current one. It repeats the user's
-    /// actions at the same times, where they still apply.
-    ///
-    /// # Errors
-    /// Fails if the setting is unknown or changes nothing.
-    pub fn vary(&mut self, setting: &str) -> Result<(), String> {
+    /// Like [`Self::vary_from_start`], and advances to the previous playback time.
+    #[cfg(test)]
+    pub(crate) fn vary(&mut self, setting: &str) -> Result<(), String> {
         let now = self.vary_from_start(setting)?;
         self.seek(now);
         Ok(())
     }
 
-    /// Like [`Self::vary`], starts an alternative history with one changed `setting`, but leaves it at the start of the
-    /// run. Returns the previous playback time, so that the caller can advance to it in steps.
+    /// Reruns the simulation with the same seed and one changed `setting`, such as `min.insync.replicas=1` or
+    /// `P1.acks=0`. The rerun is a new branch of the timeline, and becomes the current one. It repeats the user's
+    /// actions at the same times, where they still apply.
+    ///
+    /// The branch is left at its start. Returns the previous playback time, so that the caller can advance to it in steps.
     ///
     /// # Errors
     ///

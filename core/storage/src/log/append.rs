@@ -30,17 +30,9 @@ impl Log {
     /// Appends a client's batch as the leader, assigning the next offsets and the leader epoch. A duplicate of one of
     /// the producer's last five batches is not appended and returns [`AppendError::Duplicate`]. On any error the log is
     /// unchanged.
-    pub fn append_as_leader(
-        &mut self,
-        disk: &mut dyn Disk,
-        batch: &ValidBatch,
-        leader_epoch: i32,
-    ) -> Result<Appended, AppendError> {
-        self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin(), None)
-    }
-
-    /// Appends a client's batch as the leader, like [`Self::append_as_leader`]. `now_ms` is the current wall-clock
-    /// time, which is needed to roll a segment after `segment.ms` if its records have no timestamps.
+    ///
+    /// `now_ms` is the current wall-clock time, which is needed to roll a segment after `segment.ms` if its records have
+    /// no timestamps.
     pub fn append_as_leader_at(
         &mut self,
         disk: &mut dyn Disk,
@@ -52,7 +44,7 @@ impl Log {
     }
 
     /// Parses `batch` as exactly one record batch, validates it against the log's configuration, and appends it like
-    /// [`Self::append_as_leader`]. `now_ms` is the current wall-clock time.
+    /// [`Self::append_as_leader_at`]. `now_ms` is the current wall-clock time.
     pub fn validate_and_append(
         &mut self,
         disk: &mut dyn Disk,

@@ -72,7 +72,7 @@ impl EpochCache {
         }
     }
 
-    pub fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         &self.path
     }
 
@@ -81,7 +81,7 @@ impl EpochCache {
         &self.entries
     }
 
-    pub fn last_epoch(&self) -> Option<i32> {
+    pub(crate) fn last_epoch(&self) -> Option<i32> {
         self.entries.last().map(|&(epoch, _)| epoch)
     }
 
@@ -172,7 +172,7 @@ impl EpochCache {
     ///
     /// If `epoch` precedes all known epochs, returns `epoch` itself and the first start offset. Returns `None` if
     /// `epoch` is -1 or above all known epochs, or if the cache is empty.
-    pub fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<(i32, i64)> {
+    pub(crate) fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<(i32, i64)> {
         let last = self.last_epoch()?;
         if epoch == last {
             return Some((epoch, log_end_offset));

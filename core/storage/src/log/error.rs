@@ -56,7 +56,7 @@ pub enum AppendError {
 impl AppendError {
     /// Returns the Kafka protocol error code to send to the producer. A duplicate batch gives 0, because it is reported
     /// as a success.
-    pub fn code(&self) -> i16 {
+    pub(crate) fn code(&self) -> i16 {
         match self {
             Self::Duplicate { .. } => 0,
             Self::OutOfOrderSequence { .. } => 45,
@@ -114,7 +114,8 @@ pub enum ReadError {
 }
 
 impl ReadError {
-    pub fn code(&self) -> i16 {
+    #[cfg(test)]
+    pub(crate) fn code(&self) -> i16 {
         match self {
             Self::OffsetOutOfRange { .. } => 1,
             Self::Disk(_) => 56,

@@ -37,7 +37,7 @@ pub struct BatchMetadata {
 }
 
 impl BatchMetadata {
-    pub fn first_offset(&self) -> i64 {
+    pub(crate) fn first_offset(&self) -> i64 {
         self.last_offset - i64::from(self.offset_delta)
     }
 

@@ -95,7 +95,7 @@ impl ValidBatch {
         self
     }
 
-    pub fn origin(&self) -> Origin {
+    pub(crate) fn origin(&self) -> Origin {
         self.origin
     }
 
@@ -105,7 +105,7 @@ impl ValidBatch {
     }
 
     /// Returns the records, compressed as the topic requires.
-    pub fn records(&self) -> &Bytes {
+    pub(crate) fn records(&self) -> &Bytes {
         &self.records
     }
 }

@@ -29,13 +29,10 @@ struct Progress {
 }
 
 impl Log {
-    /// Validates the batches in the log's first `budget` bytes, and reduces that accordingly. Rebuilds an
-    /// index that does not match them. Returns the base offset of the first damaged segment, and a description.
-    pub fn verify(&mut self, disk: &mut dyn Disk, budget: &mut u64) -> DiskResult<Option<(i64, String)>> {
-        self.find_damage(disk, budget, None)
-    }
-
-    /// Like [`Self::verify`]. `known_end` is an offset at which a batch has ended.
+    /// Validates the batches in the log's first `budget` bytes, and reduces that accordingly. Rebuilds an index that
+    /// does not match them. Returns the base offset of the first damaged segment, and a description.
+    ///
+    /// `known_end` is an offset at which a batch has ended.
     pub(super) fn find_damage(
         &mut self,
         disk: &mut dyn Disk,

@@ -94,7 +94,7 @@ impl Attached {
 
     /// Polls the cluster while browsers are connected, and performs the actions that the browsers request. Returns once
     /// every `Handle` to this poller has been dropped.
-    pub async fn run(self) -> Outcome {
+    pub(crate) async fn run(self) -> Outcome {
         let Self { bootstrap, observer, mut inbox, view, events } = self;
         let (watchers, watched) = watch::channel(0);
         let looking = tokio::spawn(poll_cluster(observer, watched, view, events));

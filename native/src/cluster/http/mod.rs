@@ -11,8 +11,6 @@ pub(crate) use access::Access;
 pub(crate) use address::listen;
 pub use page::Files;
 
-use std::net::{SocketAddr, TcpListener as StdListener};
-
 use axum::{
     Json, Router,
     extract::{Query, Request, State},
@@ -45,38 +43,13 @@ pub(crate) struct Server {
     access: Access,
 }
 
-/// Binds the web server's listening socket to `address`, given as `HOST:PORT`. Returns the listener and the address
-/// that it is bound to.
-pub fn bind(address: &str) -> Outcome<(StdListener, SocketAddr)> {
-    let Sockets { main, address, .. } = listen(Some(address))?;
-    main.set_nonblocking(true).doing(|| "cannot listen for the page".into())?;
-    Ok((main, address))
-}
-
-/// Serves the web page (`files`), `/healthz` and `/metrics` until the process ends. If `cluster` is given, the page can
-/// also view and control it through the API, provided that `listener` is on the loopback interface. Use [`serve_with`]
-/// to admit visitors elsewhere.
-pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files) -> Outcome {
-    let access = Access::new(listener.local_addr().doing(|| "cannot serve the page".into())?, false);
-    serve_with(listener, cluster, files, access).await
-}
-
-/// Like [`serve`], but admits the visitors that `access` admits.
-pub(crate) async fn serve_with(
-    listener: StdListener,
-    cluster: Option<Handle>,
-    files: Files,
-    access: Access,
-) -> Outcome {
-    serve_on(Sockets::of(listener).doing(|| "cannot serve the page".into())?, cluster, files, access).await
-}
-
-/// Like [`serve_with`], on all sockets of a listener.
+/// Serves the web page (`files`), `/healthz` and `/metrics` until the process ends. If `cluster` is given, the visitors
+/// that `access` admits can also view and control it through the API.
 pub(crate) async fn serve_on(sockets: Sockets, cluster: Option<Handle>, files: Files, access: Access) -> Outcome {
     serve_browser(sockets, cluster.map(Browser::new), files, access).await
 }
 
-/// Like [`serve_with`], for the cluster of `browser`.
+/// Like [`serve_on`], for the cluster of `browser`.
 pub(crate) async fn serve_browser(sockets: Sockets, browser: Option<Browser>, files: Files, access: Access) -> Outcome {
     let server = Server { cluster: browser.as_ref().map(|browser| browser.handle().clone()), files, access };
     let browse = browser.map_or_else(Router::new, |browser| {

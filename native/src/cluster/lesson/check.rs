@@ -64,7 +64,7 @@ pub struct Report {
 
 /// Checks that the lesson's solution scripts meet its goals on a real cluster, and returns a report of any failures.
 /// The scripts run concurrently, each on its own cluster. Scripts that are meant to fail are skipped.
-pub fn check(lesson: &Lesson) -> Outcome<Report> {
+pub(crate) fn check(lesson: &Lesson) -> Outcome<Report> {
     let began = Instant::now();
     let scripts: Vec<&Script> = lesson.scripts.iter().filter(|script| script.fails.is_none()).collect();
     let scenario = Scenario::parse(&lesson.scenario).map_err(Failure::new)?;

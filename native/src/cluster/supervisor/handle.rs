@@ -112,7 +112,7 @@ impl SecuritySource {
 impl Handle {
     /// Applies a user's `action`, such as killing a node, to the cluster, and waits for the result. The error is a
     /// message to show to the user.
-    pub async fn act(&self, action: Action) -> Result<(), String> {
+    pub(crate) async fn act(&self, action: Action) -> Result<(), String> {
         let (reply, response) = oneshot::channel();
         let gone = || "the cluster is being stopped".to_owned();
         self.messages.send(Message::Act(action, reply)).map_err(|_| gone())?;
@@ -176,7 +176,7 @@ impl Handle {
 
     /// Starts a lesson on this cluster, after stopping the previous lesson's clients. Creates the topics of `scenario`,
     /// deletes consumer groups left from its earlier runs, and starts its clients.
-    pub async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
+    pub(crate) async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
         let (bootstrap, topics) = (self.target()?, scenario.clone());
         let gone = || "the cluster is being stopped".to_owned();
         // Brokers that have just started respond slowly to topic requests, which may then time out.
@@ -196,7 +196,7 @@ impl Handle {
         self.messages.send(Message::Lesson(Some(lesson))).map_err(|_| gone())
     }
 
-    pub async fn status(&self) -> Option<Status> {
+    pub(crate) async fn status(&self) -> Option<Status> {
         let (reply, response) = oneshot::channel();
         self.messages.send(Message::Status(reply)).ok()?;
         response.await.ok()
@@ -211,7 +211,7 @@ impl Handle {
 
     /// Registers the caller as a watcher of the cluster until the returned guard is dropped. The supervisor keeps its
     /// published cluster state up to date, and the nodes send events, only while there is at least one watcher.
-    pub fn watch(&self) -> Watching {
+    pub(crate) fn watch(&self) -> Watching {
         let _ = self.messages.send(Message::Watchers(1));
         Watching(self.messages.clone())
     }

@@ -219,7 +219,7 @@ pub(crate) fn default_dir() -> PathBuf {
 ///
 /// Process IDs and the page's address are cleared unless a supervisor is running in `dir`, because a copied directory
 /// still has the original's values.
-pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
+pub(crate) fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
     let path = dir.join(CLUSTER_FILE);
     if !path.exists() {
         return Ok(None);
@@ -348,7 +348,7 @@ impl Layout {
     }
 
     /// Writes `cluster.json` atomically and, unless the cluster is temporary, durably.
-    pub fn save(&self) -> Outcome {
+    pub(crate) fn save(&self) -> Outcome {
         let mut file = self.file.clone();
         file.nodes.iter_mut().for_each(|node| node.dir = node_dir(Path::new(""), node.id));
         let text = serde_json::to_string_pretty(&file).expect("plain data") + "\n";

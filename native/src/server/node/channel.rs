@@ -98,14 +98,14 @@ pub struct LineWriter {
     unsent: BytesMut,
 }
 
-pub fn split(stream: UnixStream) -> (Lines, LineWriter) {
+pub(crate) fn split(stream: UnixStream) -> (Lines, LineWriter) {
     let (read, write) = stream.into_split();
     (Lines(BufReader::with_capacity(64 << 10, read).lines()), LineWriter { stream: write, unsent: BytesMut::new() })
 }
 
 impl Lines {
     /// Returns the next message, or `None` at the end of the stream or after a read error.
-    pub async fn next<T: for<'de> Deserialize<'de>>(&mut self) -> Option<Result<T, serde_json::Error>> {
+    pub(crate) async fn next<T: for<'de> Deserialize<'de>>(&mut self) -> Option<Result<T, serde_json::Error>> {
         let line = self.0.next_line().await.ok().flatten()?;
         Some(serde_json::from_str(&line))
     }
@@ -140,7 +140,7 @@ impl Report {
 
 impl LineWriter {
     /// Sends `message`. If the call is cancelled, the rest is sent before the next message.
-    pub async fn send<T: Serialize>(&mut self, message: &T) -> std::io::Result<()> {
+    pub(crate) async fn send<T: Serialize>(&mut self, message: &T) -> std::io::Result<()> {
         self.unsent.extend_from_slice(&serde_json::to_vec(message).map_err(std::io::Error::other)?);
         self.unsent.extend_from_slice(b"\n");
         self.stream.write_all_buf(&mut self.unsent).await

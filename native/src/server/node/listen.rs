@@ -25,11 +25,6 @@ use crate::base::{
 /// The default of `sasl.server.max.receive.size`.
 const SASL_MAX_RECEIVE_SIZE: usize = 512 << 10;
 
-/// Returns a TCP socket that is listening on `endpoint`. On failure, the error names the port and the cause.
-pub fn bind(endpoint: &Endpoint) -> Outcome<TcpListener> {
-    bind_with(endpoint, Sockets::bind_one).map(|sockets| sockets.main)
-}
-
 /// Checks that every port of a node is free by binding and releasing it, so that a conflict is reported before anything
 /// is written.
 pub(crate) fn check_ports(config: &ServerConfig) -> Outcome {

@@ -45,12 +45,12 @@ use tokio::{
 };
 use tracing::{error, info, warn};
 
+pub use self::config::read_config;
 use self::{
     channel::{CapturedFrame, LineWriter, Lines, NodeMessage, Order, Report, RequestMetrics},
     machine::{Detail, MachineRequest, Plan, Running, Viewed},
     metrics::NodeMetrics,
 };
-pub use self::{config::read_config, listen::bind};
 pub(crate) use self::{
     format::{format_new_dirs, format_with, format_with_voters},
     listen::{Ports, check_ports},
@@ -100,12 +100,7 @@ pub struct Options {
     pub metrics_host: Option<String>,
 }
 
-/// Runs a node until it is asked to stop.
-pub fn run(config: ServerConfig, options: &Options) -> Outcome {
-    run_configured(config, Path::new("server.properties"), options)
-}
-
-/// Runs a node until it is asked to stop, like [`run`]. `config_file` is the path that `config` was read from, for use
+/// Runs a node until it is asked to stop. `config_file` is the path that `config` was read from, for use
 /// in error messages.
 pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, options: &Options) -> Outcome {
     log_panics();

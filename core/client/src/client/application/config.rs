@@ -141,7 +141,7 @@ impl ApplicationConfig {
 
     /// Changes the application's setting `name` to `value`. A setting that the consumer and the producer share is
     /// applied to both. If the value is invalid, returns a message that says which values are valid.
-    pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+    pub(crate) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         match name {
             "exactly-once" => {
                 self.exactly_once = match value {

@@ -253,11 +253,6 @@ impl Application {
     pub(super) fn take_results(&mut self) -> Results {
         Results { deliveries: self.producer.take_deliveries(), records: std::mem::take(&mut self.read) }
     }
-
-    /// Whether the application has shut down or failed, and has left its group.
-    pub fn is_closed(&self) -> bool {
-        self.consumer.is_closed()
-    }
 }
 
 impl Machine for Application {

@@ -34,7 +34,7 @@ impl ApplicationConfig {
 }
 
 impl Application {
-    pub fn view(&self) -> ApplicationView {
+    pub(crate) fn view(&self) -> ApplicationView {
         let (mut consumer, producer) = (self.consumer.view(), self.producer.view());
         // The consumer's view stands for the whole application, as its `last_error` does.
         if consumer.access.error.is_none() {

@@ -55,7 +55,7 @@ pub enum OffsetCommits {
 impl OffsetCommits {
     /// Parses a commit strategy from its name in a scenario, such as `after` or `on-revoke`. Returns `None` for an
     /// unknown name.
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         Some(match text {
             "never" => Self::Never,
             "before" => Self::Before,
@@ -216,7 +216,7 @@ impl Consumer {
     }
 
     /// Takes the records returned to the simulated application since the last call.
-    pub fn take_records(&mut self) -> Vec<FetchedRecord> {
+    pub(crate) fn take_records(&mut self) -> Vec<FetchedRecord> {
         std::mem::take(&mut self.given)
     }
 

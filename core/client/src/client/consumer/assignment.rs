@@ -57,7 +57,7 @@ impl Consumer {
     }
 
     /// Returns the offset of the next record that `poll` returns for `partition`, if it is assigned and known.
-    pub fn position(&self, partition: &TopicPartition) -> Option<i64> {
+    pub(crate) fn position(&self, partition: &TopicPartition) -> Option<i64> {
         self.positions.get(partition)?.position()
     }
 

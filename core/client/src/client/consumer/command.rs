@@ -15,7 +15,12 @@ impl Consumer {
     ///
     /// # Errors
     /// The partition is not assigned to this consumer.
-    pub fn seek(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, to: OffsetReset) -> Result<(), String> {
+    pub(crate) fn seek(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        partition: &TopicPartition,
+        to: OffsetReset,
+    ) -> Result<(), String> {
         let position = self.positions.get_mut(partition).ok_or_else(|| format!("{partition} is not assigned"))?;
         position.seek(to, ctx.now.wall_ms);
         self.drive(ctx);
@@ -27,7 +32,7 @@ impl Consumer {
     ///
     /// # Errors
     /// Fails if the partition is not assigned to this consumer.
-    pub fn pause(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, paused: bool) -> Result<(), String> {
+    pub(crate) fn pause(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, paused: bool) -> Result<(), String> {
         let position = self.positions.get_mut(partition).ok_or_else(|| format!("{partition} is not assigned"))?;
         position.paused = paused;
         self.drive(ctx);

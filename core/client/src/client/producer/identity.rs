@@ -12,7 +12,7 @@ impl Producer {
     /// Requests the producer ID immediately instead of at the first record (`initTransactions`). The request aborts any
     /// transaction left open under the same transactional ID, so an application can have that done before it consumes
     /// anything.
-    pub fn init_transactions(&mut self, ctx: &mut Ctx<'_>) {
+    pub(crate) fn init_transactions(&mut self, ctx: &mut Ctx<'_>) {
         self.inits = self.config.transactional_id.is_some();
         self.drive(ctx);
     }

@@ -279,7 +279,7 @@ impl Producer {
     }
 
     /// The topic's metadata error, or `None` if there is none or its metadata has not arrived.
-    pub fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
+    pub(crate) fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
 

@@ -150,7 +150,7 @@ impl ShareConsumer {
 
     /// Sends the pending acknowledgements, and returns up to `max.poll.records` acquired records. Returns none while
     /// records of the previous poll are unacknowledged. Call this at least once every `max.poll.interval.ms`.
-    pub fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<ShareRecord> {
+    pub(crate) fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<ShareRecord> {
         let records = self.collect_records(ctx);
         (self.polled_ms, self.polling, self.is_waiting) = (ctx.ms(), true, records.is_empty());
         self.commit(ctx);
@@ -163,7 +163,12 @@ impl ShareConsumer {
     ///
     /// # Errors
     /// The last poll did not return the record, or it is already acknowledged.
-    pub fn acknowledge(&mut self, partition: &TopicPartition, offset: i64, how: AcknowledgeType) -> Result<(), String> {
+    pub(crate) fn acknowledge(
+        &mut self,
+        partition: &TopicPartition,
+        offset: i64,
+        how: AcknowledgeType,
+    ) -> Result<(), String> {
         let index = self.polled.iter().position(|it| it.record.offset == offset && it.record.partition == *partition);
         let index =
             index.ok_or_else(|| format!("offset {offset} of {partition} is not awaiting an acknowledgement"))?;
@@ -177,28 +182,28 @@ impl ShareConsumer {
     }
 
     /// Sends the pending acknowledgements, without waiting for the responses (`commitAsync`).
-    pub fn commit(&mut self, ctx: &mut Ctx<'_>) {
+    pub(crate) fn commit(&mut self, ctx: &mut Ctx<'_>) {
         self.flush();
         self.drive(ctx);
     }
 
     /// Whether the consumer has shut down, closed its share sessions and left its group.
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.has_finished() && self.membership.has_left()
     }
 
     /// The topic's metadata error, or `None` if there is none or its metadata has not arrived.
-    pub fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
+    pub(crate) fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
 
     /// The error that stopped the consumer permanently: the exception that `poll()` throws in Java.
-    pub fn fatal_error(&self) -> Option<&str> {
+    pub(crate) fn fatal_error(&self) -> Option<&str> {
         self.failed.as_deref()
     }
 
     /// Describes the error that is making the consumer retry, or returns `None` once it has recovered.
-    pub fn retry_cause(&self) -> Option<String> {
+    pub(crate) fn retry_cause(&self) -> Option<String> {
         let leaderless = self.assigned.iter().find(|p| self.metadata.leader(&p.topic, p.partition).is_none());
         let cause = self.membership.retry_cause().map(str::to_owned);
         let cause = cause.or_else(|| leaderless.map(|partition| format!("{partition} has no leader")));
@@ -206,11 +211,11 @@ impl ShareConsumer {
     }
 
     /// Takes the records that the simulated application has polled since the last call.
-    pub fn take_records(&mut self) -> Vec<FetchedRecord> {
+    pub(crate) fn take_records(&mut self) -> Vec<FetchedRecord> {
         std::mem::take(&mut self.given)
     }
 
-    pub fn view(&self) -> ConsumerView {
+    pub(crate) fn view(&self) -> ConsumerView {
         let position = |name: &TopicPartition| PositionView {
             name: name.clone(),
             position: -1,

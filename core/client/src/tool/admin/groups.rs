@@ -177,7 +177,7 @@ pub fn list_groups<C: Transport>(cluster: &mut C) -> AdminResult<Vec<(ListedGrou
 
 /// Finds the coordinator of `key`, and registers its address with the transport. `key_type` is 0 for a group ID and 1
 /// for a transactional ID.
-pub fn find_coordinator<C: Transport>(cluster: &mut C, key_type: i8, key: &str) -> AdminResult<Coordinator, C> {
+pub(crate) fn find_coordinator<C: Transport>(cluster: &mut C, key_type: i8, key: &str) -> AdminResult<Coordinator, C> {
     let request = |version| FindCoordinatorRequest::for_key(version, key_type, key);
     let response = cluster.request_with(i16::MAX, "findCoordinator", Destination::Any, request, |response| {
         response.clone().into_coordinator().error_code

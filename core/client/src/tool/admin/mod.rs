@@ -15,9 +15,10 @@ mod streams_groups;
 mod topics;
 
 pub use configs::{BROKER, DEFAULT_CONFIG, TOPIC, alter_configs, describe_configs};
+pub(crate) use groups::find_coordinator;
 pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, Member, MemberProgress, PartitionOffsets, committed_offsets,
-    delete_group, describe_group, find_coordinator, list_groups,
+    delete_group, describe_group, list_groups,
 };
 pub use lab_protocol::wire::list_offsets::{EARLIEST, LATEST};
 use lab_protocol::wire::{api::Request, metadata::MetadataResponse};

@@ -37,7 +37,7 @@ impl BatchBuilder {
     }
 
     /// Creates a builder with capacity for `bytes` of records.
-    pub fn with_capacity(bytes: usize) -> Self {
+    pub(crate) fn with_capacity(bytes: usize) -> Self {
         let mut buffer = BytesMut::with_capacity(HEADER_LEN + bytes);
         buffer.resize(HEADER_LEN, 0);
         Self {

@@ -73,7 +73,7 @@ pub struct Compression {
 }
 
 impl Compression {
-    pub fn compress(self, records: &[u8]) -> Vec<u8> {
+    pub(crate) fn compress(self, records: &[u8]) -> Vec<u8> {
         Codecs::PORTABLE.compress(self, records)
     }
 }

@@ -40,7 +40,7 @@ pub struct Records {
 impl Records {
     /// Creates an iterator over a batch's records. `compressed` is the possibly compressed bytes after `header`. If they
     /// decompress to more than `limit` bytes, the iterator yields an error.
-    pub fn new(header: &BatchHeader, compressed: Bytes, limit: usize) -> Self {
+    pub(crate) fn new(header: &BatchHeader, compressed: Bytes, limit: usize) -> Self {
         let body = header.codec().and_then(|codec| codec.decompress(&compressed, limit));
         Self {
             left: if body.is_err() { 1 } else { header.record_count },

@@ -10,7 +10,7 @@ mod writer;
 pub use reader::Reader;
 use thiserror::Error;
 pub(in crate::wire) use types::decode_text;
-pub use types::{read_nullable_struct, write_nullable_struct};
+pub(crate) use types::{read_nullable_struct, write_nullable_struct};
 pub(crate) use types::{read_tagged, write_tagged};
 pub use writer::{TagMark, Writer};
 
@@ -57,12 +57,12 @@ pub enum EncodeError {
 
 impl EncodeError {
     #[cold]
-    pub fn unsupported(field: &'static str, version: i16) -> Self {
+    pub(crate) fn unsupported(field: &'static str, version: i16) -> Self {
         Self::Unsupported { field, version }
     }
 
     #[cold]
-    pub fn null(field: &'static str, version: i16) -> Self {
+    pub(crate) fn null(field: &'static str, version: i16) -> Self {
         Self::Null { field, version }
     }
 }

@@ -52,14 +52,14 @@ impl<'a> Reader<'a> {
 
     /// Consumes the next `len` bytes, and returns them without copying: the result shares the frame's memory. Fails if
     /// fewer bytes are left.
-    pub fn slice(&mut self, len: usize) -> Result<Bytes, DecodeError> {
+    pub(crate) fn slice(&mut self, len: usize) -> Result<Bytes, DecodeError> {
         let at = self.position();
         self.take(len)?;
         Ok(self.frame.slice(at..at + len))
     }
 
     /// Takes all remaining bytes, as a slice that shares the frame's memory.
-    pub fn rest(&mut self) -> Bytes {
+    pub(crate) fn rest(&mut self) -> Bytes {
         let rest = self.frame.slice(self.position()..self.end);
         self.left = &[];
         rest
@@ -107,7 +107,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a signed zigzag varint of at most ten bytes.
-    pub fn varlong(&mut self) -> Result<i64, DecodeError> {
+    pub(crate) fn varlong(&mut self) -> Result<i64, DecodeError> {
         self.base128(10).map(|value| (value >> 1) as i64 ^ -((value & 1) as i64))
     }
 

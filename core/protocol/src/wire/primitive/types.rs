@@ -235,11 +235,14 @@ impl<T: Value> Nullable for Vec<T> {
 }
 
 /// Reads a nullable struct, which is preceded by one byte: negative for null, 1 otherwise (KIP-893).
-pub fn read_nullable_struct<T: Value>(reader: &mut Reader<'_>, format: Format) -> Result<Option<T>, DecodeError> {
+pub(crate) fn read_nullable_struct<T: Value>(
+    reader: &mut Reader<'_>,
+    format: Format,
+) -> Result<Option<T>, DecodeError> {
     if reader.i8()? < 0 { Ok(None) } else { T::read(reader, format).map(Some) }
 }
 
-pub fn write_nullable_struct<T: Value>(
+pub(crate) fn write_nullable_struct<T: Value>(
     value: Option<&T>,
     writer: &mut Writer,
     format: Format,

@@ -22,7 +22,7 @@ impl Writer {
         Self::with_capacity(256)
     }
 
-    pub fn with_capacity(capacity: usize) -> Self {
+    pub(crate) fn with_capacity(capacity: usize) -> Self {
         Self { buffer: Vec::with_capacity(capacity), parts: Vec::new(), lenient: false }
     }
 
@@ -34,13 +34,13 @@ impl Writer {
     }
 
     #[inline]
-    pub fn is_lenient(&self) -> bool {
+    pub(crate) fn is_lenient(&self) -> bool {
         self.lenient
     }
 
     /// Returns the encoded frame as pieces to send in order. Record data is in pieces of its own, so that it need not
     /// be copied.
-    pub fn into_parts(self) -> Vec<Part> {
+    pub(crate) fn into_parts(self) -> Vec<Part> {
         let buffer = Bytes::from(self.buffer);
         if self.parts.is_empty() && !buffer.is_empty() {
             return vec![Part::Bytes(buffer)];
@@ -65,23 +65,13 @@ impl Writer {
         if self.parts.is_empty() { self.buffer.into() } else { Records::Parts(self.into_parts()).bytes() }
     }
 
-    /// Returns the number of bytes written so far. This includes record data, which the writer keeps outside its buffer
-    /// to avoid copying it.
-    pub fn len(&self) -> usize {
-        self.buffer.len() + self.parts.iter().map(|(_, part)| part.len()).sum::<usize>()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
-    }
-
     #[inline]
     pub fn put(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
     }
 
     /// Appends a piece of record data, in memory or in a file, by reference instead of copying it into the buffer.
-    pub fn part(&mut self, part: Part) {
+    pub(crate) fn part(&mut self, part: Part) {
         if !part.is_empty() {
             self.parts.push((self.buffer.len(), part));
         }
@@ -140,13 +130,13 @@ impl Writer {
     }
 
     /// Starts a tagged field, whose content is everything written until [`Self::end_tag`].
-    pub fn begin_tag(&mut self, tag: u32) -> TagMark {
+    pub(crate) fn begin_tag(&mut self, tag: u32) -> TagMark {
         self.uvarint(tag);
         TagMark { start: self.buffer.len(), parts: self.parts.len() }
     }
 
     /// Ends a tagged field by inserting its length before its content.
-    pub fn end_tag(&mut self, mark: TagMark) {
+    pub(crate) fn end_tag(&mut self, mark: TagMark) {
         assert_eq!(mark.parts, self.parts.len(), "no tagged field of Kafka holds record data");
         let end = self.buffer.len();
         self.uvarint((end - mark.start) as u32);

@@ -49,24 +49,24 @@ impl Member {
 
     /// Whether the `protocols` in a JoinGroup request equal the member's current protocols in names, order and
     /// metadata. If they do, the request changes nothing that would require a rebalance.
-    pub fn matches(&self, protocols: &[JoinGroupRequestProtocol]) -> bool {
+    pub(crate) fn matches(&self, protocols: &[JoinGroupRequestProtocol]) -> bool {
         self.protocols.len() == protocols.len()
             && self.protocols.iter().zip(protocols).all(|((name, data), p)| *name == p.name && *data == p.metadata)
     }
 
     /// Returns the metadata, such as an encoded subscription, that the member sent for the protocol (assignor) named
     /// `protocol`. Returns empty bytes if the member does not support that protocol.
-    pub fn metadata(&self, protocol: &str) -> Bytes {
+    pub(crate) fn metadata(&self, protocol: &str) -> Bytes {
         self.protocols.iter().find(|(name, _)| name == protocol).map(|(_, data)| data.clone()).unwrap_or_default()
     }
 
     /// Returns the protocol (assignor) that the member prefers most among `candidates`, or `None` if the member
     /// supports none of them.
-    pub fn vote<'a>(&self, candidates: &[&'a str]) -> Option<&'a str> {
+    pub(crate) fn vote<'a>(&self, candidates: &[&'a str]) -> Option<&'a str> {
         self.protocols.iter().find_map(|(name, _)| candidates.iter().find(|c| **c == name).copied())
     }
 
-    pub fn describe(&self, protocol: Option<&str>) -> DescribedGroupMember {
+    pub(crate) fn describe(&self, protocol: Option<&str>) -> DescribedGroupMember {
         DescribedGroupMember {
             member_id: self.id.clone(),
             group_instance_id: self.instance_id.clone(),
@@ -79,7 +79,7 @@ impl Member {
 
     /// Builds the member's entry in the group's record in `__consumer_offsets`. The entry stores `assignment`, and the
     /// member's metadata for the group's selected `protocol`.
-    pub fn to_record(&self, protocol: &str, assignment: Bytes) -> MemberMetadata {
+    pub(crate) fn to_record(&self, protocol: &str, assignment: Bytes) -> MemberMetadata {
         MemberMetadata {
             member_id: self.id.clone(),
             group_instance_id: self.instance_id.clone(),

@@ -51,7 +51,7 @@ pub enum State {
 
 impl State {
     /// Returns the group state's name as Kafka's tools print it, such as `PreparingRebalance`.
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Empty => "Empty",
             Self::PreparingRebalance => "PreparingRebalance",
@@ -123,7 +123,7 @@ impl Tally {
 }
 
 impl ClassicGroup {
-    pub fn new(id: &str, now_ms: i64) -> Self {
+    pub(crate) fn new(id: &str, now_ms: i64) -> Self {
         Self {
             id: id.to_owned(),
             state: State::Empty,

@@ -77,7 +77,7 @@ impl PlannedPartition {
 impl FetchPlan {
     /// Returns the key of each requested partition that exists, with its index in `partitions`. A delayed fetch watches
     /// these for changes.
-    pub fn keys(&self) -> impl Iterator<Item = (PartitionKey, usize)> {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = (PartitionKey, usize)> {
         self.partitions.iter().enumerate().filter_map(|(at, p)| Some((p.key.ok()?, at)))
     }
 }

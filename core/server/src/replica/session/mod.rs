@@ -92,7 +92,7 @@ pub(crate) struct CaughtUp {
 }
 
 impl Sessions {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         Self {
             rng: fastrand::Rng::with_seed(seed),
             sessions: SortedMap::new(),
@@ -209,7 +209,7 @@ impl Sessions {
 
     /// Marks partition `key` as changed, so that the sessions that were skipping it as idle read it again. Returns each
     /// such session's id and its fetch parameters for the partition.
-    pub fn wake(&mut self, key: PartitionKey) -> Vec<(i32, PlannedPartition)> {
+    pub(crate) fn wake(&mut self, key: PartitionKey) -> Vec<(i32, PlannedPartition)> {
         let ids: Vec<i32> = self.resting.range((key, i32::MIN)..=(key, i32::MAX)).map(|&(_, id)| id).collect();
         let mut woken = Vec::new();
         for id in ids {
@@ -236,7 +236,7 @@ impl Sessions {
         std::mem::take(&mut self.level)
     }
 
-    pub fn close(&mut self, id: i32) {
+    pub(crate) fn close(&mut self, id: i32) {
         if let Some(session) = self.sessions.remove(&id) {
             self.by_use.remove(&(session.listed_at, id));
             session.idle_keys().for_each(|key| self.record_wake(key, id, session.follower(), session.last_used));
@@ -244,7 +244,7 @@ impl Sessions {
     }
 
     /// Returns all partitions of the fetch session `id`, including those that fetches currently skip as idle.
-    pub fn partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
+    pub(crate) fn partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
         self.sessions.get(&id).into_iter().flat_map(Session::partitions)
     }
 

@@ -125,13 +125,15 @@ impl Cleaning {
         self.cleaned
     }
 
-    /// Advances the compaction pass by one step, and returns what the caller must do next: run a job, sync files, or
-    /// stop. If an error leaves temporary files behind, the next startup deletes them or completes the segment swap.
-    pub fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
+    /// Like [`Self::step_with`], with reads that block.
+    #[cfg(test)]
+    pub(crate) fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
         self.step_with(log, disk, Reads::Blocking)
     }
 
-    /// Like [`Self::step`]. After [`DiskError::NotCached`], load [`Self::next_read`] and repeat the step.
+    /// Advances the compaction pass by one step, and returns what the caller must do next: run a job, sync files, or
+    /// stop. If an error leaves temporary files behind, the next startup deletes them or completes the segment swap.
+    /// After [`DiskError::NotCached`], load [`Self::next_read`] and repeat the step.
     pub fn step_with(&mut self, log: &mut Log, disk: &mut dyn Disk, reads: Reads) -> DiskResult<Step> {
         if !self.is_valid_for(log) {
             self.abort(log, disk)?;

@@ -23,7 +23,7 @@ const VACANT: (KeyHash, i64) = (KeyHash([0; 16]), -1);
 pub struct KeyHash([u8; 16]);
 
 impl KeyHash {
-    pub fn of(key: &[u8]) -> Self {
+    pub(crate) fn of(key: &[u8]) -> Self {
         let hash = Sha256::digest(key);
         Self(hash[..16].try_into().expect("a hash has 32 bytes"))
     }

@@ -39,9 +39,8 @@ pub enum WorkResult {
 }
 
 impl Work {
-    /// Runs this compaction job, and returns the key hashes that it found or the batches that it kept. Returns an error
-    /// message if a batch cannot be decoded.
-    pub fn run(&self) -> Result<WorkResult, String> {
+    #[cfg(test)]
+    pub(crate) fn run(&self) -> Result<WorkResult, String> {
         run_work(self.clone(), Codecs::PORTABLE)
     }
 
@@ -56,7 +55,8 @@ impl Work {
     }
 }
 
-/// Does the same as [`Work::run`] with `codecs`, and without copying the job's key-to-offset map.
+/// Runs a compaction job, and returns the key hashes that it found or the batches that it kept. Returns an error
+/// message if a batch cannot be decoded.
 pub fn run_work(work: Work, codecs: Codecs) -> Result<WorkResult, String> {
     let worked = match work {
         Work::FindKeys { batches, from } => find_keys(&batches, from, codecs).map(WorkResult::Found),
