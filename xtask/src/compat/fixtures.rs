@@ -90,6 +90,11 @@ mod tests {
         }
         assert!(!error.contains("0.1.0"), "{error}");
 
+        write(RECORDED, "0.1.0\n0.2.0\n");
+        std::fs::remove_file(root.path().join(EXAMPLES.replace("{}", "0.1.0"))).unwrap();
+        let error = check(root.path(), "0.3.0").unwrap_err().to_string();
+        assert!(error.contains("released/0.2.0.md") && !error.contains("released/0.1.0.md"), "{error}");
+
         write("CHANGELOG.md", "## 0.7.0\n## 0.6.0\n## 0.5.0\n## 0.4.0\n");
         let error = check(root.path(), "0.7.0").unwrap_err().to_string();
         for file in ["{}-links.txt", "{}-embedded.txt", "{}-plain-pages.txt", "{}-search.json", "directed-{}.tar.gz"] {
@@ -97,9 +102,5 @@ mod tests {
             assert_eq!(["0.4.0", "0.5.0", "0.6.0", "0.7.0"].map(is_demanded), [false, true, true, false], "{error}");
         }
         assert!(error.contains("new-0.6.0") && !error.contains("new-0.5.0"), "{error}");
-
-        write(RECORDED, "0.4.0\n0.5.0\n0.6.0\n");
-        let error = check(root.path(), "0.7.0").unwrap_err().to_string();
-        assert!(error.contains("released/0.6.0.md") && !error.contains("released/0.5.0.md"), "{error}");
     }
 }
