@@ -317,6 +317,7 @@ fn describe(bootstrap: &Target, topics: &[String], as_json: bool) -> Outcome {
 }
 
 fn preview_deletion(bootstrap: &Target, name: &str, only: Option<i32>, as_json: bool) -> Outcome {
+    offsets::check_deletable(name)?;
     let mut cluster = Connections::new(bootstrap);
     let mut topic = offsets::topic(&mut cluster, name)?;
     only.map(|partition| offsets::check_partition(&topic, partition)).transpose()?;
@@ -339,6 +340,12 @@ fn preview_deletion(bootstrap: &Target, name: &str, only: Option<i32>, as_json: 
 }
 
 fn delete(bootstrap: &Target, mut topics: Vec<&str>, as_json: bool) -> Outcome {
+    for topic in &topics {
+        offsets::check_deletable(topic).map_err(|failure| {
+            failure.next("No topic was deleted. `kafka-lab kafka-topics --delete` deletes any topic.")
+        })?;
+    }
+
     let mut cluster = Connections::new(bootstrap);
     // A name that does not exist suggests a mistyped command, such as `delete orders dry-run`.
     if topics.len() > 1 {

@@ -44,6 +44,7 @@ mod practice;
 mod registry;
 mod request_faults;
 mod restart;
+mod safe_defaults;
 mod secure_cluster;
 mod services;
 mod settings;

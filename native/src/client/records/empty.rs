@@ -16,10 +16,8 @@ const HIGH_WATERMARK: i64 = -1;
 
 /// Deletes the records of one partition or of all, and returns their new start offsets.
 pub(crate) fn empty(cluster: &mut Connections, name: &str, only: Option<i32>) -> Outcome<Cursor> {
+    offsets::check_deletable(name)?;
     let mut topic = offsets::topic(cluster, name)?;
-    if offsets::is_internal(&topic) {
-        return Err(Failure::usage(format!("{name} is an internal topic, whose records hold the cluster's state")));
-    }
     only.map(|partition| offsets::check_partition(&topic, partition)).transpose()?;
     topic.partitions.retain(|it| only.is_none_or(|partition| partition == it.partition_index));
     if let Some(offline) = topic.partitions.iter().find(|it| it.leader_id < 0) {

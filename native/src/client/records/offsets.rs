@@ -56,6 +56,17 @@ pub(crate) fn is_internal(topic: &MetadataResponseTopic) -> bool {
     topic.is_internal || topic.name.as_deref() == Some("_schemas")
 }
 
+/// Fails if deleting the topic `name` or its records would destroy the state of the cluster or of the Schema Registry.
+pub(crate) fn check_deletable(name: &str) -> Outcome {
+    // `Topic.INTERNAL_TOPICS`, and two that brokers do not mark as internal.
+    const INTERNAL: [&str; 5] =
+        ["__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata", "_schemas"];
+    if INTERNAL.contains(&name) {
+        return Err(Failure::usage(format!("{name} is an internal topic, whose records hold the cluster's state")));
+    }
+    Ok(())
+}
+
 /// Fails unless `topic` has this partition.
 pub(crate) fn check_partition(topic: &MetadataResponseTopic, partition: i32) -> Outcome {
     if topic.partitions.iter().any(|found| found.partition_index == partition) {
