@@ -2,9 +2,9 @@
 
 use std::process::Output;
 
-use kafka_lab::testing::TestCluster;
+use kafka_lab::testing::{Action, NodeId, TestCluster};
 
-use crate::lab::{lab, stderr, stdout};
+use crate::lab::{lab, stderr, stdout, until};
 
 /// Runs the command whose arguments are the words of `line`.
 fn run(cluster: &TestCluster, line: &str) -> Output {
@@ -39,4 +39,26 @@ fn only_ordinary_topics_are_deleted() {
     }
     assert_eq!(printed(&cluster, "topics list"), before);
     assert_eq!(printed(&cluster, "topics delete orders _mine"), "deleted topic orders\ndeleted topic _mine\n");
+}
+
+#[test]
+fn a_reset_changes_no_offset_while_a_partition_has_no_leader() {
+    let builder = TestCluster::builder().brokers(2).config("offsets.topic.replication.factor", "2");
+    let cluster = builder.config("min.insync.replicas", "1").start().unwrap();
+    printed(&cluster, "topics create orders --partitions 2 --replication-factor 1");
+    printed(&cluster, "produce orders --partition 0 --value tea");
+    printed(&cluster, "produce orders --partition 1 --value coffee");
+    printed(&cluster, "consume orders --group billing --exit");
+
+    cluster.act(Action::Stop { node: NodeId(2) }).unwrap();
+    until("a partition without a leader", || {
+        printed(&cluster, "topics describe orders").contains("none").then_some(())
+    });
+    assert_fails(&cluster, "groups reset-offsets billing --to earliest", "has no available leader");
+
+    cluster.act(Action::Start { node: NodeId(2) }).unwrap();
+    cluster.wait_until_alive(2).unwrap();
+    assert_eq!(printed(&cluster, "consume orders --group billing --exit"), "");
+    printed(&cluster, "groups reset-offsets billing --to earliest");
+    assert_eq!(printed(&cluster, "consume orders --group billing --exit").lines().count(), 2);
 }

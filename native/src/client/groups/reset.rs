@@ -120,8 +120,12 @@ fn fill(
     for (name, requested) in requested {
         let (from, end) = (current.get(&name).copied(), ends.get(&name).copied());
         let Some(requested) = requested else {
-            let why = if end.is_some() { "the group has no offset in it" } else { "it has no leader" };
-            plan.notes.push(format!("{name} is left out, because {why}."));
+            // Kafka's tool fails too, because a group that is reset in part replays only some of its records.
+            if end.is_none() {
+                let failure = Failure::new(format!("{name} has no available leader, so no offset was reset"));
+                return Err(failure.next("Try again when it has one, or choose others with --topic and --partition."));
+            }
+            plan.notes.push(format!("{name} is left out, because the group has no offset in it."));
             continue;
         };
         // Kafka's tool also clamps an offset to the log's range.
