@@ -51,7 +51,7 @@ use crate::{
         random::random_u64,
     },
     client::{
-        admin::{Client, Connections, Target, endpoints, kafka_error},
+        admin::{Client, Connections, Target, endpoints, kafka_error, property_in},
         clients,
         records::{Codec, Decoder, Record, States, user_clock},
     },
@@ -109,7 +109,7 @@ pub(super) struct ConsumeArgs {
     /// --filter and the positions select among those
     #[arg(long, conflicts_with_all = ["group", "transactions", "isolation_level", "until"])]
     latest_per_key: bool,
-    /// The consumer's isolation.level [default: read_uncommitted]
+    /// The consumer's isolation.level [default: that of --command-config, or read_uncommitted]
     #[arg(long, value_name = "LEVEL")]
     isolation_level: Option<IsolationLevel>,
     #[command(flatten)]
@@ -158,6 +158,16 @@ enum IsolationLevel {
 }
 
 impl ConsumeArgs {
+    /// Returns the `isolation.level` in the file of `--command-config`.
+    fn configured_isolation_level(&self) -> Outcome<Option<IsolationLevel>> {
+        let Some(file) = self.bootstrap.client_config()? else { return Ok(None) };
+        let Some(level) = property_in(&file, "isolation.level") else { return Ok(None) };
+        IsolationLevel::from_str(&level, false).map(Some).map_err(|_| {
+            let expected = "read_committed or read_uncommitted";
+            Failure::new(format!("{}: isolation.level must be {expected}, not {level:?}", file.display()))
+        })
+    }
+
     fn is_read_committed(&self) -> bool {
         self.isolation_level == Some(IsolationLevel::ReadCommitted)
     }
@@ -264,7 +274,11 @@ fn wait_for_topic(bootstrap: &Target, topic: &str) -> Outcome {
     }
 }
 
-pub(super) fn run(args: &ConsumeArgs) -> Outcome {
+pub(super) fn run(mut args: ConsumeArgs) -> Outcome {
+    if args.isolation_level.is_none() && !args.latest_per_key {
+        args.isolation_level = args.configured_isolation_level()?;
+    }
+    let args = &args;
     let span = args.span()?;
     if span.is_from_kcat && args.group.is_some() {
         print::note("the group resumes from its committed offsets, if it has any; `groups seek` moves them");

@@ -318,7 +318,7 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Topics(command) => topics::run(command).map_err(Failure::escaped),
         Command::Tool(args) => tool::run(&args),
         Command::Produce(args) => produce::run(&args).map_err(Failure::escaped),
-        Command::Consume(args) => consume::run(&args).map_err(Failure::escaped),
+        Command::Consume(args) => consume::run(args).map_err(Failure::escaped),
         Command::Resend(args) => resend::run(&args).map_err(Failure::escaped),
         Command::Configs(command) => configs::run(command).map_err(Failure::escaped),
         Command::Quorum(command) => quorum::run(command).map_err(Failure::escaped),

@@ -9,7 +9,7 @@ use lab_common::id::Endpoint;
 use super::{faults, habits, print};
 use crate::{
     base::failure::{Failure, Outcome},
-    client::admin::{Security, Target, bootstrap_in, endpoints},
+    client::admin::{Security, Target, endpoints, property_in},
     cluster::supervisor::{layout, practice},
     testing,
 };
@@ -147,7 +147,7 @@ impl Bootstrap {
             return Ok((address, Some(DEV_BOOTSTRAP.into())));
         }
         if let Some(file) = &self.command_config
-            && let Some(address) = bootstrap_in(file)
+            && let Some(address) = property_in(file, "bootstrap.servers")
         {
             return Ok((address, Some(format!("bootstrap.servers in {}", file.display()))));
         }

@@ -41,7 +41,7 @@ pub use self::target::{Security, Target};
 pub(crate) use self::{
     connections::{Connections, no_result},
     pipeline::Pipeline,
-    target::{bootstrap_in, connector, login_of_jaas_file, token},
+    target::{connector, login_of_jaas_file, property_in, token},
 };
 use crate::base::{
     failure::{Failure, Outcome, While},

@@ -1,8 +1,12 @@
 //! Commands that could lose or change data do the right thing by default, or stop before they change anything.
 
-use std::process::Output;
+use std::{fs, process::Output};
 
-use kafka_lab::testing::{Action, NodeId, TestCluster};
+use kafka_lab::{
+    client::clients::{RunningProducer, block_on, check},
+    testing::{Action, NodeId, TestCluster},
+};
+use lab_client::client::{ProducerConfig, Record};
 
 use crate::lab::{lab, stderr, stdout, until};
 
@@ -61,4 +65,31 @@ fn a_reset_changes_no_offset_while_a_partition_has_no_leader() {
     assert_eq!(printed(&cluster, "consume orders --group billing --exit"), "");
     printed(&cluster, "groups reset-offsets billing --to earliest");
     assert_eq!(printed(&cluster, "consume orders --group billing --exit").lines().count(), 2);
+}
+
+#[test]
+fn consume_uses_the_isolation_level_of_its_file_unless_an_option_sets_one() {
+    let cluster = TestCluster::builder().topic("orders", 1).start().unwrap();
+    let config = ProducerConfig { transactional_id: Some("shop".into()), ..ProducerConfig::default() };
+    block_on(async {
+        let producer = RunningProducer::start(cluster.bootstrap_servers(), config)?;
+        for (value, commits) in [("aborted", false), ("paid", true)] {
+            producer.begin();
+            producer.send(Record { topic: "orders".into(), value: Some(value.into()), ..Record::default() }).await?;
+            check(&producer.flush().await)?;
+            producer.end(commits).await?;
+        }
+        Ok(())
+    })
+    .unwrap();
+
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let consume = format!("consume orders --exit --command-config {}", file.path().display());
+    fs::write(&file, "isolation.level=read_committed\n").unwrap();
+    until("the commit marker", || (printed(&cluster, &consume) == "paid\n").then_some(()));
+    assert!(!stderr(&run(&cluster, &consume)).contains("no effect"));
+    assert_eq!(printed(&cluster, &format!("{consume} --isolation-level read_uncommitted")), "aborted\npaid\n");
+
+    fs::write(&file, "isolation.level=committed\n").unwrap();
+    assert_fails(&cluster, &consume, "isolation.level must be read_committed or read_uncommitted");
 }

@@ -115,7 +115,9 @@ impl Security {
     fn from_properties(mut properties: Properties, role: ClientRole) -> Result<Self, String> {
         properties.extend(login_of_jaas_file(&properties)?);
         let all = || properties.iter().map(|(key, value)| (key.as_str(), value.as_str()));
-        role.check_ignored(all())?.inspect(|warning| warn!("{warning}"));
+        // `consume` reads this key itself.
+        let ignored = all().filter(|(key, _)| role != ClientRole::Consumer || *key != "isolation.level");
+        role.check_ignored(ignored)?.inspect(|warning| warn!("{warning}"));
         let client = ClientSecurity::from_properties(&properties, token(&properties)?)?;
         let tls = client.protocol.uses_tls().then(|| connector(all())).transpose()?;
         Ok(Self { client, tls, is_read_only: false, own_client_id: None })
@@ -132,10 +134,10 @@ impl Security {
     }
 }
 
-/// Returns the `bootstrap.servers` of a client properties file, if it is readable and sets them.
-pub(crate) fn bootstrap_in(path: &Path) -> Option<String> {
-    let (_, servers) = read_client_file(path).ok()?.pairs.into_iter().rfind(|(key, _)| key == "bootstrap.servers")?;
-    Some(servers.trim().to_owned())
+/// Returns the value of `key` in a client properties file, if it is readable and sets that key.
+pub(crate) fn property_in(path: &Path, key: &str) -> Option<String> {
+    let (_, value) = read_client_file(path).ok()?.pairs.into_iter().rfind(|(name, _)| name == key)?;
+    Some(value.trim().to_owned())
 }
 
 fn read_client_file(path: &Path) -> Result<Resolved, String> {
