@@ -144,16 +144,13 @@ impl UpArgs {
     /// first, so that a failed check neither creates nor removes any data. Also returns whether any node had data.
     fn open(&self) -> Outcome<(Layout, bool)> {
         let dir = self.dir.path();
-        let (spec, old) = (self.cluster_spec(&dir)?, OldCluster::find(&dir));
+        let old = OldCluster::find(&dir);
+        let mut spec = self.cluster_spec(&dir)?;
+        // A cluster that replaces a secured one listens where its users expect a login to be required.
+        spec.secure |= old.as_ref().is_some_and(|old| old.is_secured);
         if self.fresh || old.is_none() {
             let configs = Layout::check_spec(&dir, &spec)?;
             if let Some(old) = &old {
-                if old.is_secured && !spec.secure {
-                    tracing::warn!(
-                        "the old cluster is secured, but the new one will accept any client: add --secure to keep \
-                         TLS, SASL and ACLs"
-                    );
-                }
                 confirm_removal(old, &dir, self.yes)?;
                 // A cluster that still runs is the better explanation for ports in use.
                 drop(Layout::lock_for_removal(&dir)?);

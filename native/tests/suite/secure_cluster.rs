@@ -220,11 +220,12 @@ fn unconfirmed_fresh(dir: &Path, flags: &[&str]) -> std::process::Output {
 }
 
 #[test]
-fn fresh_warns_before_it_replaces_a_secured_cluster_with_an_open_one() {
-    let dir = tempfile::tempdir().unwrap();
-    create(dir.path(), 1, lab::free_ports(), true);
-    let warns = |flags| stderr(&unconfirmed_fresh(dir.path(), flags)).contains("add --secure");
-    assert!(warns(&[]) && !warns(&["--secure"]));
+fn fresh_replaces_a_secured_cluster_with_a_secured_one() {
+    let options = ["--brokers", "1", "--combined", "--fresh", "--yes"];
+    let cluster = Cluster::prepared(&options, |dir, port| create(dir, 1, port, true));
+    let address = format!("127.0.0.1:{}", cluster.port);
+    assert!(!lab::lab(&["topics", "list", "--bootstrap", &address]).output().unwrap().status.success());
+    assert!(lab::lab(&["topics", "list", "--dir"]).arg(cluster.dir.path()).output().unwrap().status.success());
 }
 
 #[test]
