@@ -199,6 +199,18 @@ fn a_start_restores_the_permissions_that_a_copy_lost() {
 }
 
 #[test]
+fn only_the_owner_reads_the_configuration_of_an_open_cluster_too() {
+    let (dir, port) = (tempfile::tempdir().unwrap(), lab::free_ports());
+    let config = dir.path().join("node-1/server.properties");
+    create(dir.path(), 1, port, false);
+    assert_eq!(mode(&config), 0o600);
+
+    fs::set_permissions(&config, fs::Permissions::from_mode(0o644)).unwrap();
+    create(dir.path(), 1, port, false);
+    assert_eq!(mode(&config), 0o600);
+}
+
+#[test]
 fn credentials_may_be_saved_with_a_byte_order_mark_and_crlf() {
     let (dir, port) = (tempfile::tempdir().unwrap(), lab::free_ports());
     create(dir.path(), 1, port, true);

@@ -49,7 +49,7 @@ fn replace(path: &Path, bytes: &[u8], is_private: bool) -> Outcome {
     let write = || {
         let _ = fs::remove_file(&temporary);
         let mut file = File::options().write(true).create_new(true).mode(mode).open(&temporary)?;
-        // The file may hold passwords, and its owner may have restricted access to it.
+        // Its owner may have restricted access to the file.
         if !is_private && let Ok(old) = path.metadata() {
             file.set_permissions(old.permissions())?;
         }
@@ -59,11 +59,4 @@ fn replace(path: &Path, bytes: &[u8], is_private: bool) -> Outcome {
         File::open(path.with_file_name("."))?.sync_all()
     };
     write().doing(|| format!("cannot write {}", path.display()))
-}
-
-/// Writes a node's `server.properties`. Only its owner may read it if the cluster `is_secured`, or if it holds the
-/// secret key of an object store.
-pub(super) fn replace_config(path: &Path, config: &str, is_secured: bool) -> Outcome {
-    let is_private = is_secured || config.contains("secret.access.key");
-    if is_private { replace_private_file(path, config.as_bytes()) } else { replace_file(path, config.as_bytes()) }
 }

@@ -18,7 +18,7 @@ use super::{
     configs, confine, control,
     credentials::{self, Credentials},
     disks,
-    files::{read_properties, replace_config, replace_file, replace_temporary_file},
+    files::{read_properties, replace_file, replace_private_file, replace_temporary_file},
 };
 use crate::{
     base::{
@@ -27,7 +27,10 @@ use crate::{
         random::random_uuid,
         text::{Comments, decode},
     },
-    server::node::config::{self, DATA, MADE_BY_UP},
+    server::node::{
+        config::{self, DATA, MADE_BY_UP},
+        restrict_to_owner,
+    },
 };
 
 pub(super) const CLUSTER_FILE: &str = "cluster.json";
@@ -310,7 +313,10 @@ impl Layout {
             confine::claim_linked_data(&entry.dir)?;
             let path = entry.dir.join(CONFIG_FILE);
             if read_properties(&path).ok().as_ref() != Some(&config) {
-                replace_config(&path, &config, spec.secure)?;
+                replace_private_file(&path, config.as_bytes())?;
+            } else if !path.is_symlink() {
+                // Any setting can hold a password, and a copied directory may have lost its permissions.
+                restrict_to_owner(&path);
             }
         }
         // Save `cluster.json` last, because its old node locations are needed to recognize the absolute paths replaced

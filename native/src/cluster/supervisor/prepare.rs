@@ -11,7 +11,7 @@ use super::{
     configs, confine,
     credentials::Credentials,
     disks,
-    files::replace_config,
+    files::replace_private_file,
     layout::{self, CONFIG_FILE, ClusterFile, Layout, NodeEntry},
 };
 use crate::{
@@ -156,7 +156,7 @@ impl Layout {
 
         if configs::is_missing(entry) {
             let path = entry.dir.join(CONFIG_FILE);
-            replace_config(&path, &node.text, self.file.secure)?;
+            replace_private_file(&path, node.text.as_bytes())?;
             if missing == Missing::Unexpected {
                 warn!("restored {}, which was missing", path.display());
             }
