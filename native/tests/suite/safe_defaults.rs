@@ -93,3 +93,16 @@ fn consume_uses_the_isolation_level_of_its_file_unless_an_option_sets_one() {
     fs::write(&file, "isolation.level=committed\n").unwrap();
     assert_fails(&cluster, &consume, "isolation.level must be read_committed or read_uncommitted");
 }
+
+#[test]
+fn csv_guards_a_formula_but_not_a_negative_number() {
+    let cluster = TestCluster::builder().topic("cells", 1).start().unwrap();
+    let cells = [("-5", "-5"), ("-0.25", "-0.25"), ("-1.0E10", "-1.0E10"), ("-1+A1", "'-1+A1"), ("-inf", "'-inf")];
+    for (value, _) in cells {
+        printed(&cluster, &format!("produce cells --value={value}"));
+    }
+
+    let csv = printed(&cluster, "consume cells --exit --csv");
+    let values = Vec::from_iter(csv.lines().skip(1).map(|row| row.split(',').nth(6).unwrap().trim_matches('"')));
+    assert_eq!(values, cells.map(|(_, cell)| cell));
+}

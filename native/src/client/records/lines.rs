@@ -106,7 +106,9 @@ fn to_csv(record: &Record<'_>) -> String {
 /// Quotes a cell (RFC 4180). Text that a spreadsheet would run as a formula gets a leading apostrophe, and so does text
 /// that starts with one, which keeps the change reversible.
 fn csv_text(text: &str) -> String {
-    let is_formula = text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
+    let starts_with_digit = |digits: &str| digits.starts_with(|first: char| first.is_ascii_digit());
+    let is_negative_number = text.strip_prefix('-').is_some_and(starts_with_digit) && text.parse::<f64>().is_ok();
+    let is_formula = !is_negative_number && text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
     let guard = if is_formula || text.starts_with(['\'', '\t', '\r', '\n']) { "'" } else { "" };
     format!("\"{guard}{}\"", text.replace('"', "\"\""))
 }
