@@ -132,7 +132,8 @@ pub(super) struct ConsumeArgs {
     /// Print each record as a JSON object, which `produce --input json` reads back
     #[arg(long, short = 'J')]
     json: bool,
-    /// Print each key, this text and the value, as `produce --key-separator` reads them. It may have \t, \n and \xNN
+    /// Print each key, this text and the value. It may have \t, \n and \xNN. To copy records, use --json,
+    /// which loses nothing
     #[arg(long, short = 'K', value_name = "TEXT", conflicts_with = "transactions")]
     key_separator: Option<Separator>,
     /// Print each record as this text, such as '%p@%o %k: %v\n'. It may have %k (key), %v or %s (value), %h (headers),
