@@ -221,9 +221,9 @@ async fn live_page_shows_and_makes_a_real_kill() {
     // A rejected action returns the reason to the caller.
     let rejected = "window.lab.act({ action: 'kill', node: 9 })";
     page.until("a refusal", rejected, |v| v.as_str().is_some_and(|why| why.contains("there is no node 9"))).await;
-    let kill = page.find("button", "Kill broker 2").await;
-    kill.focus().await;
-    page.press("Enter").await;
+    // The map shows the cluster with a delay, and changes its layout until it has every broker.
+    page.find("button", "Kill broker 3").await;
+    page.press_button("Kill broker 2").await;
     page.until("broker 2 down", &process(2), |v| v == "down").await;
     let status = cluster.status();
     let node =

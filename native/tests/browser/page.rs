@@ -348,7 +348,13 @@ impl Page {
 
     /// Presses the button of that name by keyboard.
     pub(crate) async fn press_button(&self, name: &str) {
-        self.find("button", name).await.focus().await;
+        // A page that is playing may replace the button after it was found.
+        loop {
+            let button = self.find("button", name).await;
+            if button.call("function() { this.focus(); return this.isConnected; }").await == true {
+                break;
+            }
+        }
         self.press("Enter").await;
     }
 
