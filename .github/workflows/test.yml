@@ -1,5 +1,5 @@
 # Runs CI on Linux and the README's commands on macOS. On main, it deploys the site once the tests pass on Linux.
-# Every night, it instead runs the stages that test the page in other browsers and with Trunk.
+# Every night, it instead runs the stages whose subject seldom changes.
 name: Test
 
 on:
@@ -60,7 +60,7 @@ jobs:
       - if: github.event_name == 'schedule'
         run: |
           cargo install --locked --debug geckodriver@0.37.1 trunk@0.21.14
-          HOME=/root .ci/run page binary journeys trunk
+          HOME=/root .ci/run page binary lessons snippets challenges journeys trunk
 
   macos:
     if: github.event_name != 'schedule'

@@ -46,7 +46,7 @@ use crate::{
     tools::{self, Tools, print_status},
 };
 
-/// Every stage. Within a phase they run in this order, which finds mistakes as cheaply as possible.
+/// Every stage. Within a phase they run in this order.
 const STAGES: &[Stage] = &[
     stage("format", Quick, First, stages::format),
     stage("tidy", Quick, First, |_| complete(tidy::tidy())),
@@ -54,16 +54,17 @@ const STAGES: &[Stage] = &[
     // Also builds the binary, in parallel.
     stage("page", Extended, First, stages::page),
     stage("binary", Quick, First, |sh| complete(lab::build_binary(sh, Build::Checked))),
-    stage("core", Quick, Foreground, stages::core),
     stage("mutations", Extended, Foreground, stages::mutations),
     stage("schemas", Full, Foreground, stages::schemas),
-    stage("snippets", Extended, Foreground, stages::snippets),
+    stage("snippets", Full, Foreground, stages::snippets),
     stage("frameworks", Full, Foreground, stages::frameworks),
     stage("cluster", Quick, Foreground, |sh| complete(native::cluster(sh))),
     stage("cargo-test", Given, Foreground, stages::cargo_test),
     stage("native", Extended, Foreground, |sh| complete(native::remaining(sh))),
+    // After the real clusters, whose idle time the background stages use.
+    stage("core", Quick, Foreground, stages::core),
     stage("examples", Full, Foreground, stages::examples),
-    stage("challenges", Extended, Foreground, stages::challenges),
+    stage("challenges", Full, Foreground, stages::challenges),
     stage("browser", Extended, Foreground, stages::browser),
     stage("journeys", Full, Foreground, stages::journeys),
     // Its real cluster needs free ports. The rest has the lowest priority.
@@ -74,7 +75,7 @@ const STAGES: &[Stage] = &[
     stage("lint", Extended, Background, stages::lint),
     stage("web", Extended, Background, stages::web),
     // Early, because it has the longest single test.
-    stage("lessons", Quick, Background, stages::lessons),
+    stage("lessons", Full, Background, stages::lessons),
     stage("clippy", Extended, Background, stages::clippy),
     stage("docs", Full, Background, |sh| complete(Ok(cargo::doc(sh).run()?))),
     stage("compat", Extended, Background, |_| complete(compat::check(&Build::Checked.binary()))),
@@ -420,7 +421,7 @@ mod tests {
         assert_eq!(selected("--extended").unwrap(), names(Extended));
         assert_eq!(selected("--all").unwrap().len(), names(Quick).len() + names(Extended).len());
         assert_eq!(selected("--full --record").unwrap().len(), STAGES.len() - 1);
-        assert_eq!(selected("core --then cargo test --full").unwrap(), ["core", "cargo-test"]);
+        assert_eq!(selected("core --then cargo test --full").unwrap(), ["cargo-test", "core"]);
         assert_eq!(selected("macos core").unwrap(), ["core", "macos"]);
         assert_eq!(selected("native --full").unwrap(), ["native"]);
         for line in

@@ -127,8 +127,6 @@ fn left_to_full(count: usize, checks: &str) -> Option<Skip> {
 
 /// Runs the in-process tests: the unit tests of all packages, and the integration tests of core.
 pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
-    // First, because `clippy` will lock their build directory. Waiting for it would put all background work before the
-    // real clusters, which leave the cores idle.
     let skips = test_tasks(sh)?;
 
     let mut names = Vec::new();
