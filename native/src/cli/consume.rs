@@ -1,7 +1,8 @@
 //! `consume`: the flags, output formats and messages with which the console consumer's loop runs as a lab command.
 //!
-//! If standard output blocks for more than 5 minutes (`max.poll.interval.ms`), the consumer leaves its group. When it
-//! rejoins, it repeats the records since the last offset commit.
+//! A group commits only the records that have been written, and that the reader of a pipe has taken from it. If that
+//! takes more than 5 minutes (`max.poll.interval.ms`), the consumer leaves its group. When it rejoins, it repeats the
+//! records since the last offset commit.
 //!
 //! A missing topic is an error, except at a terminal without `--exit`, where `consume` waits for it. `consume` also
 //! fails when it has retried an error for 30 s without receiving a record.
@@ -43,6 +44,7 @@ use super::{
     print,
     program::{self, Limits},
     schemas::{self, RegistryArgs},
+    stdio,
     topics::TopicName,
 };
 use crate::{
@@ -319,7 +321,9 @@ pub(super) fn run(mut args: ConsumeArgs) -> Outcome {
         max_buffered_records: 1,
         ..ConsumerConfig::default()
     };
+    let waits_for_reader = args.group.is_some() && stdio::is_stdout_a_pipe();
     let options = ConsumeOptions {
+        follows_reader: waits_for_reader,
         topic: args.topic.to_string(),
         max_records: args.count,
         exits_at_end: args.exit,
@@ -330,8 +334,8 @@ pub(super) fn run(mut args: ConsumeArgs) -> Outcome {
     let command = Arc::new(Consume { filter, decoder, outcomes, output: Output::of(args) });
     clients::block_on(async {
         let tool = program::start(|ctx| Tool::start_consuming(config, command, options, ctx));
-        let limits = Limits { retries: Some(RETRY_TIMEOUT), ..Limits::LAB_COMMAND };
-        program::run(tool.with_tls(security.tls), limits).await?.outcome()
+        let limits = Limits { retries: Some(RETRY_TIMEOUT), waits_for_reader, ..Limits::LAB_COMMAND };
+        program::run(tool.with_tls(security.tls), limits, None).await?.outcome()
     })
 }
 
@@ -392,9 +396,12 @@ impl ConsumeCommand for Consume {
             ConsumeEvent::Unreadable(why) => Failure::new(why)
                 .next("To skip it, pass a later offset to `--from`, or for a group to `groups reset-offsets`."),
             ConsumeEvent::Abandoned => {
-                return out.warn("the group coordinator did not respond, so the last offsets may not be committed");
+                Failure::new("the group coordinator did not respond, so the last offsets may not be committed")
             }
-            ConsumeEvent::Finished(_) => return,
+            ConsumeEvent::Finished(_) => match self.output.check_complete() {
+                Ok(()) => return,
+                Err(failure) => failure,
+            },
         };
         out.error(&format!("kafka-lab: {}", failure.escaped()));
     }

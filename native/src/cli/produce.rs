@@ -8,7 +8,8 @@
 //! - Blank line: A record with an empty value. With `--key-separator` it is invalid, unless only blank lines follow.
 //! - Line without the `--key-separator`: Invalid. The first separator in a line ends the key.
 //! - Line too long for `max.request.size` (1 MiB): Invalid.
-//! - `--input json`: Each line is a whole record, of any size that the topic accepts up to 32 MiB.
+//! - `--input json`: Each line is a whole record, of any size that the topic accepts up to 32 MiB. Blank lines are
+//!   skipped, and [`import`] checks the others before it sends any.
 //!
 //! It reacts to these events:
 //!
@@ -20,12 +21,19 @@
 //!   because they may still be stored. `--json` prints the result of every batch.
 //! - SIGINT, SIGTERM or SIGHUP: Stops reading and flushes all complete lines. A second signal exits immediately.
 
+mod import;
 mod input;
 
-use std::{ffi::OsString, io::IsTerminal, os::unix::ffi::OsStrExt};
+use std::{
+    ffi::OsString,
+    io::IsTerminal,
+    os::unix::ffi::OsStrExt,
+    sync::{Arc, Mutex, PoisonError},
+};
 
 use bytes::Bytes;
 use clap::{Args, ValueEnum};
+use lab_browse::resend::Treatment;
 use lab_client::{
     client::{Acks, Delivery, Producer, ProducerConfig},
     tool::{Ending, Out, Parsed, ProduceCommand, Tool},
@@ -33,12 +41,13 @@ use lab_client::{
 use lab_protocol::wire::batch::Codec;
 use serde_json::json;
 
-use self::input::Parser;
+use self::{import::Report, input::Parser};
 use super::{
     Bootstrap, duration_ms,
     habits::Separator,
     print,
     program::{self, Limits},
+    resend::either,
     schemas::{RegistryArgs, SchemaArgs},
     topics::TopicName,
 };
@@ -50,6 +59,7 @@ use crate::{
     client::{
         admin::{Target, endpoints},
         clients::{self, Tally},
+        records::resend::{Choices, Safeguards},
     },
 };
 
@@ -84,6 +94,24 @@ pub(super) struct ProduceArgs {
     /// With --input json, do not keep these properties of the records
     #[arg(long, value_name = "PROPERTY", value_delimiter = ',', requires = "input")]
     ignore: Vec<Property>,
+    /// With --input json, keep each partition's number, even if the key belongs to another partition
+    #[arg(long, requires = "input", hide_short_help = true)]
+    keep_partitions: bool,
+    /// With --input json, keep each timestamp, even if retention will soon delete the record
+    #[arg(long, requires = "input", hide_short_help = true)]
+    keep_timestamps: bool,
+    /// With --input json, what to do with a record whose key has a newer value in a compacted topic [default: nothing is sent]
+    #[arg(long, value_name = "ACTION", value_parser = either(Treatment::NAMES, Treatment::ALL))]
+    #[arg(requires = "input", hide_short_help = true)]
+    if_superseded: Option<Treatment>,
+    /// With --input json, what to do with an exported record that the topic already has [default: nothing is sent]
+    #[arg(long, value_name = "ACTION", value_parser = either(Treatment::NAMES, Treatment::ALL))]
+    #[arg(requires = "input", hide_short_help = true)]
+    if_sent: Option<Treatment>,
+    /// With --input json, what to do with a record whose transaction had not ended [default: nothing is sent]
+    #[arg(long, value_name = "ACTION", value_parser = either(Treatment::NAMES, Treatment::ALL))]
+    #[arg(requires = "input", hide_short_help = true)]
+    if_open: Option<Treatment>,
     #[command(flatten)]
     schemas: SchemaArgs,
     #[command(flatten)]
@@ -125,6 +153,17 @@ impl ProduceArgs {
         self.partition.filter(|partition| *partition >= 0)
     }
 
+    fn choices(&self) -> Choices {
+        Choices {
+            keeps_partitions: self.keep_partitions || self.partition().is_some(),
+            if_sent: self.if_sent,
+            keeps_timestamps: self.keep_timestamps,
+            if_superseded: self.if_superseded,
+            if_open: self.if_open,
+            compresses: self.compression != Codec::None,
+        }
+    }
+
     fn reads_input(&self) -> bool {
         self.value.is_none() && !self.tombstone
     }
@@ -155,6 +194,8 @@ pub(super) fn run(args: &ProduceArgs) -> Outcome {
     }
 
     let target = args.bootstrap.target_as(lab_client::tool::ClientRole::Producer)?;
+    let is_import = args.input == Some(Input::Json);
+    let safeguards = is_import.then(|| Safeguards::new(&target, &args.topic, args.choices())).transpose()?;
     let mut parser = Parser::new(args, &target)?;
     let Target { bootstrap, security } = target;
     let mut config = ProducerConfig {
@@ -170,8 +211,8 @@ pub(super) fn run(args: &ProduceArgs) -> Outcome {
         request_timeout_ms: args.timeout.min(10_000),
         ..ProducerConfig::default()
     };
-    if args.input == Some(Input::Json) {
-        // This setting also limits a line. The topic's `max.message.bytes` still applies.
+    if is_import {
+        // The topic's `max.message.bytes` still applies.
         config.max_request_size = MAX_JSON_LINE_BYTES;
     }
     let only = (!args.reads_input()).then(|| parser.record_of_options()).transpose()?;
@@ -179,12 +220,21 @@ pub(super) fn run(args: &ProduceArgs) -> Outcome {
     if is_interactive {
         print::note("enter one record per line; press Ctrl-D to finish");
     }
-    let (skipped, left_out, blank_line, bad_line, tally) = Default::default();
-    let args = args.clone();
-    let command = Box::new(Produce { args, parser, is_interactive, skipped, left_out, blank_line, bad_line, tally });
+    let report = Arc::<Mutex<Report>>::default();
+    let imported = safeguards.map(|safeguards| import::start(parser.clone(), safeguards, report.clone()));
+    let command = Box::new(Produce {
+        args: args.clone(),
+        parser,
+        is_interactive,
+        report,
+        invalid: 0,
+        blank_line: None,
+        bad_line: None,
+        tally: Tally::default(),
+    });
     clients::block_on(async {
         let tool = program::start(|ctx| Tool::start_producing(config, command, only, ctx));
-        let exit = program::run(tool.with_tls(security.tls), Limits::LAB_COMMAND).await?;
+        let exit = program::run(tool.with_tls(security.tls), Limits::LAB_COMMAND, imported).await?;
         // After a signal, the status still shows whether every record was stored.
         if exit.has_failed { Err(Failure::exit(1)) } else { exit.outcome() }
     })
@@ -196,10 +246,10 @@ struct Produce {
     parser: Parser,
     /// Whether a user is typing the input, in which case a bad line is reported and skipped.
     is_interactive: bool,
-    /// The numbers of the lines that became no record, in ascending order.
-    skipped: Vec<u64>,
-    /// The number of those lines that were valid: markers, and records whose transaction is not committed.
-    left_out: usize,
+    /// The lines that became no record.
+    report: Arc<Mutex<Report>>,
+    /// The number of those lines that were typed and invalid.
+    invalid: usize,
     /// The number of the first blank line that is not a record. It is invalid only if other text follows.
     blank_line: Option<u64>,
     /// The error of the line that ended the input.
@@ -210,15 +260,12 @@ struct Produce {
 impl ProduceCommand for Produce {
     fn parse(&mut self, line: Bytes, number: u64, out: &mut Out) -> Parsed {
         let is_blank = line.trim_ascii().is_empty();
-        match self.parser.parse(line) {
-            Ok(Some(record)) if self.blank_line.is_none() => return Parsed::Record(record),
-            Ok(None) if self.blank_line.is_none() => {
-                self.skipped.push(number);
-                self.left_out += 1;
-            }
+        match self.parser.record(Some(line)) {
+            Ok(record) if self.blank_line.is_none() => return Parsed::Record(record),
             Err(error) if self.is_interactive => {
                 out.warn(&format!("line {number} was skipped: {error}"));
-                self.skipped.push(number);
+                self.report.lock().unwrap_or_else(PoisonError::into_inner).skipped.push(number);
+                self.invalid += 1;
             }
             Err(_) if is_blank => self.blank_line = self.blank_line.or(Some(number)),
             result => return self.stop_at(number, &result.err().unwrap_or_default()),
@@ -248,22 +295,27 @@ impl ProduceCommand for Produce {
     }
 
     fn end(&mut self, ending: Ending, producer: &Producer, out: &mut Out) {
+        let report = std::mem::take(&mut *self.report.lock().unwrap_or_else(PoisonError::into_inner));
         self.tally.unconfirmed += producer.waiting();
         let cause = match (&self.tally.first_error, ending) {
             (Some((_, error)), _) if !self.args.reads_input() => Some(format!(": {error}")),
-            (Some((handle, error)), _) => Some(format!(", the first on line {}: {error}", self.line_of(*handle))),
+            (Some((handle, error)), _) => {
+                Some(format!(", the first on line {}: {error}", line_of(*handle, &report.skipped)))
+            }
             (None, Ending::Failed(why)) => Some(format!(": {why}")),
             (None, Ending::Abandoned) => Some(": the command stopped waiting".into()),
             (None, Ending::Flushed) => None,
         };
         let undelivered = cause.map(|cause| Failure::new(self.tally.undelivered() + &cause));
         let undelivered = undelivered.map(|failure| clients::with_last_error(failure, producer.retry_cause()));
-        let invalid = self.skipped.len() - self.left_out;
-        let skipped = (invalid > 0).then(|| format!("{invalid} line(s) were skipped"));
-        if self.left_out > 0 {
-            out.warn(&format!("{} marker(s) and uncommitted record(s) were left out", self.left_out));
+        let skipped = (self.invalid > 0).then(|| format!("{} line(s) were skipped", self.invalid));
+        if report.uncommitted > 0 {
+            out.warn(&format!("{} marker(s) and uncommitted record(s) were left out", report.uncommitted));
         }
-        let failures = [self.bad_line.take(), undelivered, skipped.map(Failure::new)];
+        if report.superseded > 0 {
+            out.warn(&format!("{} record(s) were left out, superseded or sent before", report.superseded));
+        }
+        let failures = [self.bad_line.take(), report.failure, undelivered, skipped.map(Failure::new)];
         if !self.args.json || failures.iter().any(Option::is_some) {
             let verb = if self.args.acks == Acks::None { "sent" } else { "stored" };
             out.warn(&format!("{} record(s) {verb}", self.tally.delivered));
@@ -289,11 +341,11 @@ impl Produce {
         });
         Parsed::Stop
     }
+}
 
-    /// Returns the line of the record with this `handle`. Handles count the records that were sent, from 0.
-    fn line_of(&self, handle: u64) -> u64 {
-        self.skipped.iter().fold(handle + 1, |line, skipped| line + u64::from(*skipped <= line))
-    }
+/// Returns the line of the record with this `handle`. Handles count the records that were sent, from 0.
+fn line_of(handle: u64, skipped: &[u64]) -> u64 {
+    skipped.iter().fold(handle + 1, |line, skipped| line + u64::from(*skipped <= line))
 }
 
 fn bytes(argument: &OsString) -> Bytes {

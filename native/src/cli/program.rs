@@ -11,16 +11,20 @@ use std::{
     pin::pin,
     sync::{
         Arc,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
-use lab_client::tool::{Stream, Tool};
+use lab_client::{
+    client::Record,
+    tool::{Stream, Tool},
+};
 use lab_common::{id::NodeId, printable::printable};
 use lab_runtime::machine::{Ctx, Input, Outbox};
 use tokio::{
     select,
+    sync::mpsc::Receiver,
     task::{JoinHandle, spawn_blocking},
     time::{Instant, interval},
 };
@@ -43,7 +47,7 @@ const TICK: Duration = Duration::from_millis(100);
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
 
 /// The time for which a producer keeps reading after a termination signal, so that the lines in the pipe are sent.
-const DRAIN: Duration = Duration::from_millis(250);
+pub(super) const DRAIN: Duration = Duration::from_millis(250);
 
 /// The time limits of a command, and its handling of errors.
 pub(super) struct Limits {
@@ -55,6 +59,8 @@ pub(super) struct Limits {
     pub flush: Duration,
     /// Whether a consumer still commits the records that it has written after a failed write or TLS handshake.
     pub commits_after_error: bool,
+    /// Whether output counts as written only once its reader has taken it from the pipe.
+    pub waits_for_reader: bool,
 }
 
 impl Limits {
@@ -63,6 +69,7 @@ impl Limits {
         retries: None,
         flush: Duration::from_secs(30),
         commits_after_error: false,
+        waits_for_reader: false,
     };
     /// `produce` needs no limit for its flush, because `--timeout` ends it.
     pub(super) const LAB_COMMAND: Self = Self {
@@ -70,7 +77,16 @@ impl Limits {
         retries: None,
         flush: Duration::MAX,
         commits_after_error: true,
+        waits_for_reader: false,
     };
+}
+
+/// The input of a producer, if another thread reads and parses standard input.
+pub(super) struct ParsedInput {
+    /// Each line is a record, or `None` if it is left out. The input ends when the channel closes.
+    pub lines: Receiver<Vec<Option<Record>>>,
+    /// Set at a termination signal. The thread then passes on what it has taken from a pipe, and closes the channel.
+    pub is_interrupted: Arc<AtomicBool>,
 }
 
 pub(super) struct Exit {
@@ -94,6 +110,7 @@ pub(super) fn start(start: impl FnOnce(&mut Ctx<'_>) -> Tool) -> Running<Tool> {
 struct Program {
     tool: Running<Tool>,
     reading: Option<JoinHandle<io::Result<Vec<u8>>>>,
+    parsed: Option<ParsedInput>,
     writing: Option<JoinHandle<io::Result<()>>>,
     /// The target stream (standard output or error) and start time of the most recent write. The time is used to
     /// abandon a blocked write after a termination signal.
@@ -122,7 +139,7 @@ struct Program {
 }
 
 /// Runs `tool` until it exits.
-pub(super) async fn run(tool: Running<Tool>, limits: Limits) -> Outcome<Exit> {
+pub(super) async fn run(tool: Running<Tool>, limits: Limits, parsed: Option<ParsedInput>) -> Outcome<Exit> {
     // Only now, so that Ctrl-C still ends a start that blocks on a file such as /dev/stdin.
     let mut signals = Signals::install()?;
     let mut reader_left = pin!(stdio::closed());
@@ -131,6 +148,7 @@ pub(super) async fn run(tool: Running<Tool>, limits: Limits) -> Outcome<Exit> {
         first_response: FirstResponse::watch(&tool),
         tool,
         reading: None,
+        parsed,
         writing: None,
         last_write: (Stream::Stdout, Instant::now()),
         closed: Vec::new(),
@@ -146,6 +164,7 @@ pub(super) async fn run(tool: Running<Tool>, limits: Limits) -> Outcome<Exit> {
         reported_cause: None,
     };
     while program.start_io() {
+        let wants_input = program.tool.read(|tool, _, _| tool.wants_input());
         select! {
             biased;
             // This comes first, so that no offset commit covers the records that are left in the pipe.
@@ -154,6 +173,10 @@ pub(super) async fn run(tool: Running<Tool>, limits: Limits) -> Outcome<Exit> {
             _ = ticks.tick() => program.check_time(),
             result = finished(&mut program.writing) => program.written(result),
             result = finished(&mut program.reading) => program.read(result),
+            lines = next_lines(&mut program.parsed), if wants_input => program.tool.with(|tool, ctx| match lines {
+                Some(lines) => tool.input_parsed(ctx, lines),
+                None => tool.input(ctx, &[]),
+            }),
             () = program.tool.wait_for_activity() => {}
         }
     }
@@ -173,11 +196,15 @@ impl Program {
                 self.last_write = (stream, Instant::now());
                 self.missing = Arc::new(bytes.len().into());
                 let missing = self.missing.clone();
-                self.writing = Some(spawn_blocking(move || stdio::write(stream, &bytes, &missing)));
+                let write = match stream {
+                    Stream::Stdout if self.limits.waits_for_reader => stdio::write_until_read,
+                    Stream::Stdout | Stream::Stderr => stdio::write,
+                };
+                self.writing = Some(spawn_blocking(move || write(stream, &bytes, &missing)));
             }
         }
         let (runs, wants_input) = self.tool.read(|tool, _, _| (tool.runs(), tool.wants_input()));
-        if wants_input && self.reading.is_none() {
+        if wants_input && self.reading.is_none() && self.parsed.is_none() {
             self.reading = Some(spawn_blocking(stdio::read));
         }
         runs || self.writing.is_some()
@@ -253,7 +280,9 @@ impl Program {
             return self.tool.with(|tool, _| tool.abandon());
         }
         self.signal = Some((status, Instant::now()));
-        if self.is_producer() {
+        if let Some(parsed) = &self.parsed {
+            parsed.is_interrupted.store(true, Ordering::Relaxed);
+        } else if self.is_producer() {
             self.drain_until = Some(Instant::now() + DRAIN);
         } else {
             self.tool.step(Input::Shutdown);
@@ -323,4 +352,10 @@ async fn finished<T>(task: &mut Option<JoinHandle<io::Result<T>>>) -> io::Result
     let result = handle.await;
     *task = None;
     result?
+}
+
+/// Waits for the next lines, or returns `None` at their end. Never completes without such an input.
+async fn next_lines(input: &mut Option<ParsedInput>) -> Option<Vec<Option<Record>>> {
+    let Some(input) = input else { return pending().await };
+    input.lines.recv().await
 }

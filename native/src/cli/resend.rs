@@ -90,7 +90,7 @@ pub(super) struct ResendArgs {
     /// What to do with a record whose key has a newer value [default: nothing is sent if the topic may be compacted]
     #[arg(long, value_name = "ACTION", value_parser = either(Treatment::NAMES, Treatment::ALL))]
     if_superseded: Option<Treatment>,
-    /// What to do with a record that an earlier run has sent [default: nothing is sent if it is a dead letter that goes back]
+    /// What to do with a record that an earlier run has sent [default: nothing is sent]
     #[arg(long, value_name = "ACTION", value_parser = either(Treatment::NAMES, Treatment::ALL))]
     if_sent: Option<Treatment>,
     /// The beginning of the interrupted run that this one continues, as that run printed it
@@ -113,7 +113,7 @@ pub(super) struct ResendArgs {
     json: bool,
 }
 
-fn either<T: Copy + Send + Sync + 'static>(
+pub(super) fn either<T: Copy + Send + Sync + 'static>(
     names: [&'static str; 2],
     values: [T; 2],
 ) -> impl TypedValueParser<Value = T> {
@@ -265,19 +265,14 @@ fn check(args: &ResendArgs, preview: &Preview) -> Outcome {
 
 fn next_step(args: &ResendArgs, choice: Option<Choice>) -> &'static str {
     match choice {
+        Some(Choice::Superseded) => resend::superseded_step(args.if_superseded),
         // Skipping needs knowledge that is missing.
-        Some(Choice::Superseded) if args.if_superseded.is_some() => {
-            "Use a login that may read the destination, select fewer records, or pass --if-superseded send."
-        }
         Some(Choice::Sent) if args.if_sent.is_some() => {
             "Leave those records out with --except, or pass --if-sent send."
         }
         Some(Choice::Contents) => "Choose with --if-different original, or --if-different letter.",
         Some(Choice::Partition) => {
             "Pass --by-key for the partition that Java's producer chooses, or --keep-partitions."
-        }
-        Some(Choice::Superseded) => {
-            "Keep the newer values with --if-superseded skip, or replace them with --if-superseded send."
         }
         Some(Choice::Sent) => "Pass --if-sent skip to send only the others, or --if-sent send to send all.",
         None => "Leave those records out with --filter or --except, or change their destination with --to or --by-key.",

@@ -8,12 +8,17 @@ use std::{
 };
 
 use lab_client::tool::Stream;
-use rustix::{fs::FileType, io::Errno};
+use rustix::{
+    fs::FileType,
+    io::{Errno, ioctl_fionread},
+};
 use tokio::{io::Interest, net::unix::pipe};
 
 const READ_BYTES: usize = 64 << 10;
 /// The delay before retrying a read or write on a standard stream that was interrupted or would have blocked.
 const RETRY_AFTER: Duration = Duration::from_millis(1);
+/// The first and the longest pause between two checks of whether a pipe is empty.
+const READER_PAUSES: (Duration, Duration) = (Duration::from_micros(20), Duration::from_millis(20));
 /// The largest write that a pipe accepts atomically, that is, whole or not at all (`PIPE_BUF` on Linux).
 const ATOMIC_BYTES: usize = 4096;
 
@@ -52,12 +57,33 @@ pub(super) fn write(stream: Stream, mut bytes: &[u8], missing: &AtomicUsize) -> 
     Ok(())
 }
 
+/// Like [`write`] to a pipe on standard output, but also waits until the reader has taken the bytes. What is left in
+/// a pipe when its reader exits is lost.
+pub(super) fn write_until_read(stream: Stream, bytes: &[u8], missing: &AtomicUsize) -> io::Result<()> {
+    // Until the pipe has all of them, none is known to be read.
+    write(stream, bytes, &AtomicUsize::new(0))?;
+
+    let (mut pause, longest) = READER_PAUSES;
+    loop {
+        let unread = ioctl_fionread(rustix::stdio::stdout())? as usize;
+        missing.store(unread, Ordering::Relaxed);
+        if unread == 0 {
+            return Ok(());
+        }
+        sleep(pause);
+        pause = longest.min(pause * 2);
+    }
+}
+
+pub(super) fn is_stdout_a_pipe() -> bool {
+    rustix::fs::fstat(rustix::stdio::stdout()).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode) == FileType::Fifo)
+}
+
 /// Waits until the process that reads this program's standard output closes the pipe, even if nothing is being written.
 /// Never completes if standard output is not a pipe.
 pub(super) async fn closed() {
     let stdout = rustix::stdio::stdout();
-    let is_pipe = rustix::fs::fstat(stdout).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode) == FileType::Fifo);
-    if is_pipe
+    if is_stdout_a_pipe()
         // The checked constructor would make the pipe non-blocking for every process that shares it.
         && let Ok(pipe) = stdout.try_clone_to_owned().and_then(pipe::Sender::from_owned_fd_unchecked)
         && pipe.ready(Interest::ERROR).await.is_ok()

@@ -78,7 +78,7 @@ async fn run_tool(words: &[String], cluster: &Bootstrap) -> Outcome {
     let client = AdminConfig { id, seed, security: security.client(), ..AdminConfig::default() };
     let host = host::System { cluster, words, tls: security.tls.into() };
     let tool = program::start(|ctx| Tool::start_program(words, client, &host, ctx));
-    program::run(tool.with_tls(host.tls.into_inner()), Limits::KAFKA_TOOL).await?.outcome()
+    program::run(tool.with_tls(host.tls.into_inner()), Limits::KAFKA_TOOL, None).await?.outcome()
 }
 
 fn tools() -> String {

@@ -263,7 +263,7 @@ fn create(bootstrap: &Target, topics: &[&str], model: &CreatableTopic, as_json: 
             let cause = format!("{topic} collides with {earlier}, because '.' and '_' count as equal");
             return Err(Failure::new(cause).next("No topic was created."));
         }
-        within_quota(|| admin::validate_topic(&mut cluster, named(topic)))?;
+        within_quota(|| admin::validate_topic(&mut cluster, named(topic)).map(drop))?;
     }
 
     for_each(topics, "created", as_json, |topic| within_quota(|| Ok(create_topic(&mut cluster, named(topic))?)))
@@ -317,8 +317,8 @@ fn describe(bootstrap: &Target, topics: &[String], as_json: bool) -> Outcome {
 }
 
 fn preview_deletion(bootstrap: &Target, name: &str, only: Option<i32>, as_json: bool) -> Outcome {
-    offsets::check_deletable(name)?;
     let mut cluster = Connections::new(bootstrap);
+    offsets::check_deletable(&mut cluster, name)?;
     let mut topic = offsets::topic(&mut cluster, name)?;
     only.map(|partition| offsets::check_partition(&topic, partition)).transpose()?;
     topic.partitions.retain(|it| only.is_none_or(|partition| partition == it.partition_index));
@@ -340,13 +340,13 @@ fn preview_deletion(bootstrap: &Target, name: &str, only: Option<i32>, as_json: 
 }
 
 fn delete(bootstrap: &Target, mut topics: Vec<&str>, as_json: bool) -> Outcome {
+    let mut cluster = Connections::new(bootstrap);
     for topic in &topics {
-        offsets::check_deletable(topic).map_err(|failure| {
+        offsets::check_deletable(&mut cluster, topic).map_err(|failure| {
             failure.next("No topic was deleted. `kafka-lab kafka-topics --delete` deletes any topic.")
         })?;
     }
 
-    let mut cluster = Connections::new(bootstrap);
     // A name that does not exist suggests a mistyped command, such as `delete orders dry-run`.
     if topics.len() > 1 {
         for topic in &topics {

@@ -23,7 +23,7 @@ use lab_protocol::{
         api::{ApiKey, Request},
         api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
         create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
-        create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+        create_topics::{CreatableTopic, CreatableTopicConfig, CreatableTopicResult, CreateTopicsRequest},
         describe_quorum::DescribeQuorumRequest,
         error::ErrorCode,
         frame,
@@ -432,8 +432,8 @@ pub(crate) fn new_topic(
     }
 }
 
-/// Fails if the controller would reject `topic`, which is one of several. Nothing is created.
-pub(crate) fn validate_topic(cluster: &mut Connections, topic: CreatableTopic) -> Outcome {
+/// Returns what the controller would create for `topic`, or fails if it would reject it. Nothing is created.
+pub(crate) fn validate_topic(cluster: &mut Connections, topic: CreatableTopic) -> Outcome<CreatableTopicResult> {
     let what = format!("cannot create topic {}", topic.name);
     let timeout_ms = CONTROLLER_TIMEOUT.as_millis() as i32;
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms, validate_only: true };
@@ -441,7 +441,7 @@ pub(crate) fn validate_topic(cluster: &mut Connections, topic: CreatableTopic) -
     let result = cluster.request("createTopics", Destination::Controller, &request, |_| 0)?.topics.pop();
     let result = result.ok_or_else(|| no_result(Some("topic")))?;
     match result.error_code {
-        0 => Ok(()),
+        0 => Ok(result),
         code => Err(kafka_error(&what, code, result.error_message.as_deref()).next("No topic was created.")),
     }
 }

@@ -13,6 +13,7 @@ mod originals;
 mod permissions;
 mod records;
 mod resend;
+mod restoring;
 mod schemas;
 mod serializers;
 mod topics;

@@ -57,8 +57,6 @@ pub struct Preview {
     pub readers: Option<Readers>,
     /// The Unix time of the first call.
     pub began_ms: i64,
-    /// The reason why the filter saw only the stored bytes of a record that it left out.
-    pub untested: Option<String>,
     pub scanned: u64,
     /// The number of offsets that are left.
     pub remaining: u64,
@@ -197,7 +195,6 @@ impl Preview {
         self.overtaken += later.overtaken;
         self.unsearched += later.unsearched;
         self.difference = self.difference.take().or(later.difference);
-        self.untested = self.untested.take().or(later.untested);
     }
 
     pub fn add_obstacle(&mut self, mut obstacle: Obstacle) {
@@ -258,7 +255,6 @@ impl Preview {
         if self.stripped > 0 {
             notes.push("The headers that describe the failure are removed, and other headers are kept.".into());
         }
-        notes.extend(self.untested.as_ref().map(|why| format!("The filter could not see the fields of {why}.")));
         notes
     }
 }

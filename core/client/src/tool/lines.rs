@@ -14,7 +14,7 @@ pub enum Line {
 
 /// Splits chunks of input into lines, and drops a leading UTF-8 byte order mark.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LineSplitter {
+pub struct LineSplitter {
     buffer: BytesMut,
     /// The number of bytes at the start of the buffer that are known to contain no line break.
     scanned: usize,
@@ -27,12 +27,12 @@ pub(crate) struct LineSplitter {
 
 impl LineSplitter {
     /// Creates a splitter for lines of at most `limit` bytes.
-    pub(crate) fn new(limit: usize) -> Self {
+    pub fn new(limit: usize) -> Self {
         Self { limit, ..Self::default() }
     }
 
     /// Appends a chunk of input.
-    pub(crate) fn push(&mut self, bytes: &[u8]) {
+    pub fn push(&mut self, bytes: &[u8]) {
         // Doubling the buffer would take twice the limit, for a line that is about to be discarded.
         let len = self.buffer.len() + bytes.len();
         if len > self.buffer.capacity() && (self.limit / 2..=self.limit).contains(&self.scanned) {
@@ -45,7 +45,7 @@ impl LineSplitter {
     }
 
     /// Signals the end of input, so that a final line without a line break is returned too.
-    pub(crate) fn finish(&mut self) {
+    pub fn finish(&mut self) {
         let is_open = self.buffer.last().map_or(self.is_too_long, |byte| !matches!(byte, b'\n' | b'\r'));
         if is_open && (self.number > 0 || self.buffer != BYTE_ORDER_MARK) {
             self.push(b"\n");
@@ -60,13 +60,13 @@ impl LineSplitter {
 
     /// Whether the current, unfinished line already exceeds the length limit. Meaningful only after [`Self::next_line`]
     /// has returned `None`.
-    pub(crate) fn is_too_long(&self) -> bool {
+    pub fn is_too_long(&self) -> bool {
         self.is_too_long
     }
 
     /// Removes and returns the next complete line of the buffered input. Returns `None` if no complete line is
     /// buffered.
-    pub(crate) fn next_line(&mut self) -> Option<Line> {
+    pub fn next_line(&mut self) -> Option<Line> {
         if !self.buffer.is_empty() && std::mem::take(&mut self.after_cr) && self.buffer[0] == b'\n' {
             self.buffer.advance(1);
         }

@@ -80,8 +80,7 @@ use lab_runtime::{
     command::Command,
     machine::{Ctx, Input, Machine, Output, Time},
 };
-pub use lines::Line;
-pub(crate) use lines::LineSplitter;
+pub use lines::{Line, LineSplitter};
 pub use produce::{Ending, Parsed, ProduceCommand};
 pub use properties::ClientRole;
 use serde::{Deserialize, Serialize};

@@ -106,6 +106,14 @@ impl Tool {
         }
     }
 
+    /// Accepts lines that the caller has parsed and checked. Each is a record, or `None` if it is left out.
+    pub fn input_parsed(&mut self, ctx: &mut Ctx<'_>, lines: Vec<Option<Record>>) {
+        if let Work::Produces(producer) = &mut self.work {
+            producer.input_parsed(lines);
+            self.handle(ctx, Input::Wake);
+        }
+    }
+
     /// Returns the error that is currently making the tool retry, if any.
     pub fn retry_cause(&self) -> Option<String> {
         match &self.work {

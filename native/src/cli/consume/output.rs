@@ -15,10 +15,15 @@ use lab_browse::{
 use lab_common::printable::printable;
 
 use super::{ConsumeArgs, Template, print};
-use crate::client::records::{Decoded, Decoder, Record, lines};
+use crate::{
+    base::failure::{Failure, Outcome},
+    client::records::{Decoded, Decoder, Part, Record, lines},
+};
 
 /// The number of records for which the reason why they are not decoded is reported.
 const MAX_WARNINGS: usize = 10;
+
+const DECODING_CHOICES: &str = "Pass --schema-registry-url or its format, or --no-decode to test the stored bytes.";
 
 pub(super) struct Output {
     topic: String,
@@ -38,6 +43,9 @@ pub(super) struct Output {
     /// Whether the user has chosen how to treat the records of transactions.
     expects_transactions: bool,
     warnings: AtomicUsize,
+    /// The number of batches that were corrupt, and of records that were printed in another form than was asked for.
+    corrupt: AtomicUsize,
+    undecoded: AtomicUsize,
     /// The hints about schemas, the filter and transactions, each of which is printed once.
     schema_hint: Once,
     filter_hint: Once,
@@ -60,6 +68,8 @@ impl Output {
             template: args.template.clone().or_else(|| args.key_separator.as_ref().map(Template::with_key)),
             expects_transactions: args.transactions || args.isolation_level.is_some(),
             warnings: AtomicUsize::new(0),
+            corrupt: AtomicUsize::new(0),
+            undecoded: AtomicUsize::new(0),
             schema_hint: Once::new(),
             filter_hint: Once::new(),
             transaction_hint: Once::new(),
@@ -90,9 +100,8 @@ impl Output {
             Ok(is_match) => Ok(is_match),
             Err(why) if record.outage().is_some() => Err(why),
             Err(why) if self.commits && self.filters_decoded && !filter.matches(record) => {
-                let is_match = record.test_with_binary_key(filter).ok_or_else(|| format!(
-                    "the filter cannot test it: {why}. Pass --schema-registry-url or its format, or --no-decode to test the stored bytes"
-                ))?;
+                let untested = || format!("the filter cannot test it: {why}. {DECODING_CHOICES}");
+                let is_match = record.test_with_binary_key(filter).ok_or_else(untested)?;
                 let hint = "has a binary key, of which the filter sees only the stored bytes; --key-format decodes it";
                 self.filter_hint.call_once(|| self.note(record, hint));
                 Ok(is_match)
@@ -101,17 +110,32 @@ impl Output {
         }
     }
 
-    /// Says that the filter has left out a record whose fields it could not see, if it has.
-    pub(super) fn hint_at_untested(&self, decoder: &Decoder) {
-        let Some((partition, offset, why)) = decoder.untested.get().filter(|_| self.filters_decoded) else { return };
-        self.filter_hint.call_once(|| {
-            let place = format!("{}-{partition} offset {offset}", self.topic);
-            print::note(&format!("{place} is left out, but the filter saw only its stored bytes: {why}. Later records may be left out likewise"));
-        });
+    /// Fails if the filter has met a record whose fields it could not see, because the result may then be wrong.
+    pub(super) fn check_tested(&self, decoder: &Decoder) -> Outcome {
+        let Some(cause) = decoder.untested().filter(|_| self.filters_decoded) else { return Ok(()) };
+        Err(Failure::new(format!("the result may be wrong, because {cause}")).next(DECODING_CHOICES))
+    }
+
+    /// Fails if the output lacks records, or has some that its reader would take for decoded ones.
+    pub(super) fn check_complete(&self) -> Outcome {
+        match [&self.corrupt, &self.undecoded].map(|count| count.load(Ordering::Relaxed)) {
+            [0, 0] => Ok(()),
+            [0, undecoded] => Err(Failure::new(format!("{undecoded} record(s) could not be decoded"))
+                .next("They were printed as they are stored. --json marks each of them instead.")),
+            [corrupt, _] => {
+                Err(Failure::new(format!("{corrupt} batch(es) are corrupt; all other records were printed")))
+            }
+        }
     }
 
     fn format(&self, record: &Record<'_>) -> Vec<u8> {
         let record = if self.decodes { record } else { &record.as_stored() };
+        // JSON and CSV say of each record whether it was decoded.
+        if record.problem.is_some() {
+            self.corrupt.fetch_add(1, Ordering::Relaxed);
+        } else if self.requires_decoding && self.format.is_none() && self.has_undecoded_part(record) {
+            self.undecoded.fetch_add(1, Ordering::Relaxed);
+        }
         self.hint_at_schemas(record);
         self.hint_at_transactions(record);
         // JSON has a field for the reason.
@@ -136,6 +160,11 @@ impl Output {
         line
     }
 
+    fn has_undecoded_part(&self, record: &Record<'_>) -> bool {
+        let has_failed = |part: &Part<'_>| part.decoded().is_some_and(|it| it.text.is_err());
+        has_failed(&record.value) || self.shows_keys() && has_failed(&record.key)
+    }
+
     fn shows_keys(&self) -> bool {
         self.format.is_some() || self.template.is_some()
     }
@@ -152,13 +181,13 @@ impl Output {
         self.schema_hint.call_once(|| self.note(record, hint));
     }
 
-    /// Warns of records that a copy of the output would commit, or that it would lose although they may yet commit.
+    /// Warns of records that a copy of the output would commit, or whose outcome a copy cannot know.
     fn hint_at_transactions(&self, record: &Record<'_>) {
         let has_state = matches!(self.format, Some(ExportFormat::Json | ExportFormat::Csv));
         let hint = match record.state {
             _ if self.expects_transactions => return,
             State::Open | State::Unstable if self.format == Some(ExportFormat::Json) => {
-                "is in a transaction that is not known to be committed, so `produce --input json` leaves it out; \
+                "is in a transaction that is not known to be committed, so `produce --input json` stops at it; \
                  --isolation-level read_committed waits for the outcome"
             }
             State::Aborted | State::Open | State::Unstable if !has_state => {

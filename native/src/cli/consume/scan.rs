@@ -76,8 +76,8 @@ pub(super) fn run(args: &ConsumeArgs, span: Span, target: &Target, filter: &Filt
     let (mut pending, mut written) = (output.format.map(lines::heading).unwrap_or_default().to_vec(), Ok(()));
     let write = |pending: &mut Vec<u8>| stdio::write(Stream::Stdout, &std::mem::take(pending), &AtomicUsize::new(0));
     let mut unprintable = None;
-    let result = stream(&mut cluster, query, decoder, args.last.or(args.count), !args.exit, &mut |record| {
-        output.hint_at_untested(decoder);
+    let follows = !args.exit && query.until.is_none();
+    let result = stream(&mut cluster, query, decoder, args.last.or(args.count), follows, &mut |record| {
         if let Some(record) = record {
             match output.line(record, filter) {
                 Ok(line) => pending.extend(line),
@@ -91,10 +91,11 @@ pub(super) fn run(args: &ConsumeArgs, span: Span, target: &Target, filter: &Filt
         if record.is_none() || pending.len() >= WRITE_BYTES {
             written = write(&mut pending);
         }
-        written.is_ok() && !reader_left.is_finished()
+        // A search with an end prints the other matches first. One without an end could never report the doubt.
+        let is_in_doubt = follows && record.is_none() && output.check_tested(decoder).is_err();
+        written.is_ok() && !reader_left.is_finished() && !is_in_doubt
     });
-    output.hint_at_untested(decoder);
-    let result = unprintable.map_or(result, Err);
+    let result = unprintable.map_or(result, Err).and(output.check_tested(decoder)).and(output.check_complete());
     match written.and_then(|()| write(&mut pending)) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => result,
         written => result.and(written.doing(|| "cannot write to standard output".into())),

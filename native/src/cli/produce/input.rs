@@ -1,7 +1,7 @@
 //! Turns a line of `produce`'s input, or its `--value`, into a record.
 
 use std::{
-    sync::{Arc, mpsc},
+    sync::{Arc, OnceLock, mpsc},
     thread,
     time::Duration,
 };
@@ -12,13 +12,17 @@ use lab_common::sorted::SortedSet;
 use lab_protocol::wire::error::ErrorCode;
 use lab_server::metadata::topic_name;
 
-use super::{Input, ProduceArgs, Property, Separator, bytes};
+use super::{ProduceArgs, Property, Separator, bytes};
 use crate::{
     base::failure::{Failure, Outcome, While},
     cli::print,
     client::{
         admin::{self, Connections, Target},
-        records::{Encoder, Role, import, offsets},
+        records::{
+            Encoder, Role,
+            import::{self, Imported},
+            offsets,
+        },
     },
     registry::client::Client,
 };
@@ -31,37 +35,26 @@ pub(super) struct Parser {
     args: ProduceArgs,
     /// The encoders of keys and of values.
     encoders: [Option<Encoder>; 2],
-    /// The registry of those encoders.
-    registry: Option<Arc<Client>>,
-    /// The number of the topic's partitions, if JSON lines choose among them and the topic exists.
-    partitions: Option<usize>,
+    /// The registry, which is looked for when an encoder or a JSON line first needs it.
+    registry: OnceLock<Option<Arc<Client>>>,
     /// The notes that have been printed.
     printed: SortedSet<String>,
 }
 
 impl Parser {
     pub(super) fn new(args: &ProduceArgs, target: &Target) -> Outcome<Self> {
-        let mut registry = None;
+        let registry = OnceLock::new();
         let (encoders, new_schemas) = args.schemas.encoders(&args.topic, || {
-            registry = args.registry.client(&args.bootstrap)?;
-            Ok(registry.clone())
+            let client = args.registry.client(&args.bootstrap)?;
+            Ok(registry.get_or_init(|| client).clone())
         })?;
-
-        let topic =
-            (args.input == Some(Input::Json)).then(|| offsets::topic(&mut Connections::new(target), &args.topic));
-        let is_missing = match &topic {
-            Some(found) => found.as_ref().is_err_and(|it| it.kafka_error == Some(ErrorCode::UnknownTopicOrPartition)),
-            None => is_known_to_be_missing(target, &args.topic),
-        };
-        if is_missing {
+        if is_known_to_be_missing(target, &args.topic) {
             print::note(&format!(
                 "topic {} does not exist; the first record creates it, if the cluster allows that",
                 args.topic
             ));
         }
-
-        let partitions = topic.and_then(Result::ok).map(|it| it.partitions.len());
-        let mut parser = Self { args: args.clone(), encoders, registry, partitions, printed: SortedSet::new() };
+        let mut parser = Self { args: args.clone(), encoders, registry, printed: SortedSet::new() };
 
         // The producer would find these mistakes too, but a registered schema stays.
         if !new_schemas.is_empty() {
@@ -83,29 +76,22 @@ impl Parser {
         self.record(value).doing(|| option.into())
     }
 
-    /// Returns the record of a line, or `None` if the line is valid but stands for nothing that should be sent.
-    pub(super) fn parse(&mut self, line: Bytes) -> Result<Option<Record>, String> {
-        if self.args.input != Some(Input::Json) {
-            return self.record(Some(line)).map(Some);
-        }
+    /// Returns the record of the JSON line with this `number`.
+    pub(super) fn imported(&mut self, line: &[u8], number: u64) -> Result<Imported, String> {
+        let ProduceArgs { ignore, registry, bootstrap, .. } = &self.args;
+        let registry = || self.registry.get_or_init(|| registry.client(bootstrap).ok().flatten()).clone();
         let mut notes = Vec::new();
-        let prefers_hex = self.args.ignore.contains(&Property::Text);
-        let Some(mut record) = import::parse(&line, &self.encoders, self.registry.as_ref(), prefers_hex, &mut notes)?
-        else {
-            return Ok(None);
-        };
+        let prefers_hex = ignore.contains(&Property::Text);
+        let mut line = import::parse(line, number, &self.encoders, &registry, prefers_hex, &mut notes)?;
+
+        line.record.partition.take_if(|_| ignore.contains(&Property::Partition));
+        line.record.timestamp.take_if(|_| ignore.contains(&Property::Timestamp));
         self.print_once(notes);
-        record.partition.take_if(|_| self.args.ignore.contains(&Property::Partition));
-        record.timestamp.take_if(|_| self.args.ignore.contains(&Property::Timestamp));
-        let is_missing = |partition: &i32| self.partitions.is_some_and(|count| *partition as usize >= count);
-        match record.partition.filter(|partition| self.args.partition().is_none() && is_missing(partition)) {
-            Some(partition) => Err(format!("the topic has no partition {partition}; add --ignore partition")),
-            None => Ok(Some(self.addressed(record))),
-        }
+        Ok(Imported { record: self.addressed(line.record), ..line })
     }
 
     /// Returns the record of a plain line, or a tombstone for `None`.
-    fn record(&mut self, line: Option<Bytes>) -> Result<Record, String> {
+    pub(super) fn record(&mut self, line: Option<Bytes>) -> Result<Record, String> {
         let (key, value) = match (&self.args.key_separator, line) {
             (Some(Separator(separator)), Some(line)) => {
                 let at = line.windows(separator.len()).position(|window| window == separator.as_slice());

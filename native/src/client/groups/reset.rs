@@ -109,7 +109,7 @@ pub(crate) fn plan_restore(cluster: &mut Connections, group: &str, file: &Offset
     })
 }
 
-/// Adds the `requested` offsets to `plan`, and a note for each that is missing or lies outside its log.
+/// Adds the `requested` offsets to `plan`, and a note for each that lies outside its log. Fails if one is missing.
 fn fill(
     cluster: &mut Connections,
     mut plan: Plan,
@@ -125,8 +125,12 @@ fn fill(
                 let failure = Failure::new(format!("{name} has no available leader, so no offset was reset"));
                 return Err(failure.next("Try again when it has one, or choose others with --topic and --partition."));
             }
-            plan.notes.push(format!("{name} is left out, because the group has no offset in it."));
-            continue;
+            // A partition that never had a record has no offset to move, and the group misses nothing there.
+            if end == Some(0) {
+                continue;
+            }
+            let failure = Failure::new(format!("the group has no offset in {name} to start from, so none was reset"));
+            return Err(failure.next("Choose the other partitions with --topic and --partition."));
         };
         // Kafka's tool also clamps an offset to the log's range.
         let to = requested.min(end.unwrap_or(requested)).max(starts.get(&name).copied().unwrap_or(0));
@@ -138,10 +142,10 @@ fn fill(
     }
     if plan.notes.len() > MAX_NOTES {
         let more = plan.notes.split_off(MAX_NOTES - 1).len();
-        plan.notes.push(format!("{more} more partitions are left out or get another offset."));
+        plan.notes.push(format!("{more} more partitions get another offset."));
     }
     match plan.changes.is_empty() {
-        true => Err(Failure::new(format!("there is no offset to reset: {}", plan.notes.join(" ")))),
+        true => Err(Failure::new("there is no offset to reset")),
         false => Ok(plan),
     }
 }

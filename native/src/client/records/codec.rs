@@ -62,8 +62,8 @@ pub(crate) struct Decoder {
     lookups: Mutex<Lookups>,
     /// The decoder for a record that a filter cannot test with this one.
     wider: Option<Box<Self>>,
-    /// The partition and offset of the first record that a filter left out without its value being decoded, and why.
-    pub(crate) untested: OnceLock<(i32, i64, String)>,
+    /// The partition and offset of the first record whose fields a filter needed and could not see, and why.
+    pub(super) untested: OnceLock<(i32, i64, String)>,
 }
 
 #[derive(Default)]
@@ -134,6 +134,12 @@ impl Decoder {
     pub(crate) fn filtering_with_any_schema(self) -> Self {
         let wider = Self { codecs: self.codecs.clone(), ..Self::new(self.registry.clone(), &self.topic, Schemas::Any) };
         Self { wider: Some(Box::new(wider)), ..self }
+    }
+
+    /// Returns a clause about the first record that a filter could not test. A search that met one is not complete.
+    pub(crate) fn untested(&self) -> Option<String> {
+        let (partition, offset, why) = self.untested.get()?;
+        Some(format!("the filter cannot test {}-{partition} offset {offset}: {why}", self.topic))
     }
 
     pub(super) fn wider(&self) -> Option<&Self> {

@@ -16,7 +16,7 @@ const HIGH_WATERMARK: i64 = -1;
 
 /// Deletes the records of one partition or of all, and returns their new start offsets.
 pub(crate) fn empty(cluster: &mut Connections, name: &str, only: Option<i32>) -> Outcome<Cursor> {
-    offsets::check_deletable(name)?;
+    offsets::check_deletable(cluster, name)?;
     let mut topic = offsets::topic(cluster, name)?;
     only.map(|partition| offsets::check_partition(&topic, partition)).transpose()?;
     topic.partitions.retain(|it| only.is_none_or(|partition| partition == it.partition_index));

@@ -7,7 +7,6 @@ use lab_browse::{
     formats::DataFormat,
     json,
     records::{Schemas, State},
-    time,
 };
 use lab_client::client::Record as NewRecord;
 use serde::{
@@ -30,16 +29,32 @@ const MAX_CONTENT_BYTES: usize = 161 << 20;
 /// The most headers of a record. In memory, each takes many times the length of its text.
 const MAX_HEADERS: usize = 500_000;
 
-/// Parses a JSON line to a record with the topic that it came from. Returns `None` for a marker, and for a record whose transaction is
-/// not known to be committed. A key or value that has an encoder is encoded from its text, which can add `notes`.
-/// With `prefers_hex`, a text is ignored if its hexadecimal field is present.
+/// The record of a JSON line.
+pub(crate) struct Imported {
+    /// The number of the line, from 1.
+    pub(crate) number: u64,
+    pub(crate) record: NewRecord,
+    pub(crate) state: State,
+    /// The timestamp that the line has, even if the record gets a new one.
+    pub(crate) created_ms: Option<i64>,
+    /// Whether the line names the topic that it came from, unlike one that was written by hand.
+    pub(crate) is_exported: bool,
+    pub(crate) source: String,
+    /// False once the line is known to be left out.
+    pub(crate) is_sent: bool,
+}
+
+/// Parses the JSON line with this `number`. A key or value that has an encoder is encoded from its text, which can add
+/// `notes`. With `prefers_hex`, a text is ignored if its hexadecimal field is present. `registry` is called only if the
+/// line has a schema.
 pub(crate) fn parse(
     line: &[u8],
+    number: u64,
     encoders: &[Option<Encoder>; 2],
-    registry: Option<&Arc<Client>>,
+    registry: &dyn Fn() -> Option<Arc<Client>>,
     prefers_hex: bool,
     notes: &mut Vec<String>,
-) -> Result<Option<NewRecord>, String> {
+) -> Result<Imported, String> {
     // The fields are copied below. An escape is at most five bytes longer than its character.
     let excess = line.len().saturating_sub(MAX_CONTENT_BYTES);
     if excess > 0 && excess > 5 * line.iter().filter(|byte| **byte == b'\\').count() {
@@ -47,7 +62,8 @@ pub(crate) fn parse(
     }
 
     serde_json::from_slice::<IgnoredAny>(line).map_err(|error| format!("invalid JSON: {error}"))?;
-    let (mut record, mut is_data) = (NewRecord::default(), true);
+    let mut record = NewRecord::default();
+    let mut state = State::Plain;
     let mut parts = [Given::default(), Given::default()];
     let is_kcat = is_from_kcat(line);
     for (name, value) in json::members(line) {
@@ -81,12 +97,8 @@ pub(crate) fn parse(
             "headers" if json::elements(value).count() > MAX_HEADERS => {
                 return Err(format!("the record has more than {MAX_HEADERS} headers"));
             }
-            "headers" => record.headers = parse_headers(value, is_kcat, notes)?,
-            "state" if field(name, value) == Ok(State::Corrupt) => {
-                notes.push("the export has a corrupt batch, whose records cannot be restored".into());
-                is_data = false;
-            }
-            "state" => is_data = matches!(field(name, value)?, State::Plain | State::Committed),
+            "headers" => record.headers = parse_headers(value, is_kcat, prefers_hex)?,
+            "state" => state = field(name, value)?,
             name if UNUSED.contains(&name) => {}
             name => return Err(format!("unknown field {name:?}: a record's content goes in \"key\" and \"value\"")),
         }
@@ -94,29 +106,59 @@ pub(crate) fn parse(
     if parts[1].text.is_none() && parts[1].exact.is_none() {
         return Err("expected a JSON object with a \"value\", which is null for a tombstone".into());
     }
-    if !is_data {
-        return Ok(None);
+
+    let is_data = !state.is_marker() && !matches!(state, State::Aborted | State::Corrupt);
+    if is_data {
+        fill(&mut record, parts, encoders, registry, prefers_hex, notes)?;
     }
-    if record.headers.iter().any(|(name, _)| name.contains(char::REPLACEMENT_CHARACTER)) {
-        notes.push("a header's name was not UTF-8, and is sent with replacement characters".into());
-    }
-    if record.timestamp.is_some_and(time::is_seconds) {
-        notes.push("a \"timestamp\" looks like Unix seconds, but is read as milliseconds, so retention may soon delete that record of 1970; --ignore timestamp uses the present".into());
+    let source = record.topic.clone();
+    Ok(Imported {
+        number,
+        state,
+        created_ms: record.timestamp,
+        is_exported: !source.is_empty(),
+        source,
+        is_sent: true,
+        record,
+    })
+}
+
+/// Gives `record` the key and the value that `parts` describe.
+fn fill(
+    record: &mut NewRecord,
+    mut parts: [Given; 2],
+    encoders: &[Option<Encoder>; 2],
+    registry: &dyn Fn() -> Option<Arc<Client>>,
+    prefers_hex: bool,
+    notes: &mut Vec<String>,
+) -> Result<(), String> {
+    if !prefers_hex && record.headers.iter().any(|(name, _)| name.contains(char::REPLACEMENT_CHARACTER)) {
+        return Err(
+            "a header's name was not UTF-8, so a producer cannot write it; correct the name, or pass --ignore \
+                    text to send it with replacement characters"
+                .into(),
+        );
     }
 
     for (role, (part, encoder)) in [Role::Key, Role::Value].into_iter().zip(parts.iter_mut().zip(encoders)) {
-        if matches!(encoder, Some(Encoder::Registered { .. })) && !prefers_hex {
-            part.decode(role, &record, registry, notes)?;
+        if prefers_hex {
+            continue;
+        }
+        if matches!(encoder, Some(Encoder::Registered { .. })) {
+            part.decode(role, record, registry(), notes)?;
             if !part.is_undecoded() {
-                role.remove_header(&mut record);
+                role.remove_header(record);
             }
+        }
+        if encoder.is_none() || part.is_undecoded() || part.text == Some(None) {
+            part.check_unedited(role, record, registry)?;
         }
     }
 
     let [key, value] = parts;
-    let key = key.bytes("key", encoders[0].as_ref(), prefers_hex, notes)?;
-    let value = value.bytes("value", encoders[1].as_ref(), prefers_hex, notes)?;
-    Ok(Some(NewRecord { key, value, ..record }))
+    record.key = key.bytes("key", encoders[0].as_ref(), prefers_hex, notes)?;
+    record.value = value.bytes("value", encoders[1].as_ref(), prefers_hex, notes)?;
+    Ok(())
 }
 
 /// Whether `line` is from `kcat -J`. A `payload` alone may also be an application's own field.
@@ -150,7 +192,7 @@ impl Given {
         &mut self,
         role: Role,
         record: &NewRecord,
-        registry: Option<&Arc<Client>>,
+        registry: Option<Arc<Client>>,
         notes: &mut Vec<String>,
     ) -> Result<(), String> {
         let stored = match (&self.text, &self.exact) {
@@ -161,7 +203,7 @@ impl Given {
         };
 
         let name = role.name();
-        let decoder = Decoder::new(registry.cloned(), &record.topic, Schemas::Shared);
+        let decoder = Decoder::new(registry, &record.topic, Schemas::Shared);
         match decoder.read(None, &Headers::of(&record.headers), role, stored) {
             Reading::Plain => {}
             Reading::Decoded(Decoded { text: Ok(text), .. }) => {
@@ -177,6 +219,46 @@ impl Given {
             }
         }
         Ok(())
+    }
+
+    /// Checks that the exact bytes, which are sent, still have the text that was exported with them. Otherwise one of
+    /// the two was edited, and the edit would be lost.
+    fn check_unedited(
+        &self,
+        role: Role,
+        record: &NewRecord,
+        registry: &dyn Fn() -> Option<Arc<Client>>,
+    ) -> Result<(), String> {
+        let (Some(text), Some(exact)) = (&self.text, &self.exact) else { return Ok(()) };
+        let name = role.name();
+        let format = self.format.as_deref().filter(|_| text.is_some());
+        let is_registered = format == Some(DataFormat::Registry.name());
+
+        let exported = match format {
+            None => Some(String::from_utf8_lossy(exact).into_owned()),
+            Some(_) if is_registered => {
+                let decoder = Decoder::new(registry(), &record.topic, Schemas::Any);
+                match decoder.read(None, &Headers::of(&record.headers), role, exact) {
+                    Reading::Decoded(decoded) => decoded.text.ok(),
+                    Reading::Plain | Reading::Foreign => None,
+                }
+            }
+            Some(format) => {
+                let codec = DataFormat::named(format).and_then(|format| Codec::new(&format).ok());
+                codec.filter(Codec::is_fixed).and_then(|codec| codec.decode(exact).ok())
+            }
+        };
+        let problem = match exported {
+            Some(exported) if text.as_deref() == Some(exported.as_bytes()) => return Ok(()),
+            Some(_) => format!("{name:?} and \"{name}_hex\" differ"),
+            None => format!("\"{name}_hex\" cannot be decoded here, so it is unknown whether {name:?} was edited"),
+        };
+        let remedy = match format {
+            None => format!("delete \"{name}_hex\""),
+            Some(_) if is_registered => format!("pass --{name}-schema-id or --{name}-subject"),
+            Some(_) => format!("pass --{name}-format"),
+        };
+        Err(format!("{problem}; {remedy} to send {name:?}, or pass --ignore text to send the bytes"))
     }
 
     fn bytes(
@@ -199,17 +281,11 @@ impl Given {
             (Some(Some(text)), _, Some(encoder)) => {
                 encoder.encode(&text, notes).map(Some).map_err(|why| format!("the {name} {why}"))
             }
-            (Some(Some(text)), Some(exact), _) if !text.is_empty() || exact.is_empty() => {
-                check_agreement(name, &text, &exact, format, notes).map(|()| Some(exact))
-            }
-            (Some(_), Some(exact), _) => {
-                notes.push(format!("the bytes in \"{name}_hex\" are sent; delete it to send a null or empty {name:?}"));
-                Ok(Some(exact))
-            }
-            (Some(Some(text)), None, None) if format == Some(DataFormat::Registry.name()) => {
-                notes.push(format!("a {name} that had a schema is sent as plain JSON, which its deserializer cannot read; --{name}-schema-id encodes it"));
-                Ok(Some(text.into()))
-            }
+            (Some(_), Some(exact), _) => Ok(Some(exact)),
+            (Some(Some(_)), None, None) if format == Some(DataFormat::Registry.name()) => Err(format!(
+                "{name:?} had a schema, whose deserializer cannot read plain JSON; pass --{name}-schema-id or \
+                 --{name}-subject to encode it, or delete \"{name}_schema_id\""
+            )),
             // A decoded number or record would be sent as its text.
             (Some(Some(_)), None, None) if let Some(format) = format.filter(|it| !STORED_AS_TEXT.contains(it)) => {
                 Err(format!("{name:?} was decoded as {format}; pass --{name}-format to encode it"))
@@ -217,36 +293,6 @@ impl Given {
             (Some(text), None, _) => Ok(text.map(Bytes::from)),
         }
     }
-}
-
-/// Checks that the `exact` bytes, which are sent, still have the `text` that was exported with them in `format`.
-/// Otherwise one of the two was edited, and the edit may be lost.
-fn check_agreement(
-    name: &str,
-    text: &[u8],
-    exact: &[u8],
-    format: Option<&str>,
-    notes: &mut Vec<String>,
-) -> Result<(), String> {
-    let codec = format.and_then(DataFormat::named).and_then(|format| Codec::new(&format).ok()).filter(Codec::is_fixed);
-    let agrees = match (format, codec) {
-        (None, _) => String::from_utf8_lossy(exact).as_bytes() == text,
-        (_, Some(codec)) => codec.decode(exact).is_ok_and(|decoded| decoded.as_bytes() == text),
-        (Some(_), None) => {
-            notes.push(format!(
-                "the bytes in \"{name}_hex\" are sent, so an edit of the decoded \"{name}\" has no effect; --{name}-format \
-                 encodes the text instead"
-            ));
-            true
-        }
-    };
-    if agrees {
-        return Ok(());
-    }
-    let other = if format.is_some() { format!("pass --{name}-format") } else { format!("delete \"{name}_hex\"") };
-    Err(format!(
-        "{name:?} and \"{name}_hex\" differ; {other} to send {name:?}, or pass --ignore text to send the bytes"
-    ))
 }
 
 fn field<T: DeserializeOwned>(name: &str, json: &[u8]) -> Result<T, String> {
@@ -257,14 +303,17 @@ fn hex(name: &str, text: &str) -> Result<Bytes, String> {
     bytes_of_hex(text).map_err(|why| format!("{name:?} {why}"))
 }
 
-fn parse_headers(json: &[u8], is_kcat: bool, notes: &mut Vec<String>) -> Result<Vec<(String, Option<Bytes>)>, String> {
+fn parse_headers(json: &[u8], is_kcat: bool, prefers_hex: bool) -> Result<Vec<(String, Option<Bytes>)>, String> {
     let expected = || "invalid \"headers\": expected a list such as [[\"source\", \"web\"]]".to_owned();
     let header = |parts: Vec<Option<String>>| match &parts[..] {
         [Some(name), text] => Ok((name.clone(), text.clone().map(Bytes::from))),
         [Some(name), text, Some(digits)] => {
             let bytes = hex(name, digits)?;
-            if text.as_ref().is_some_and(|text| *text != String::from_utf8_lossy(&bytes)) {
-                notes.push("a header's text differs from its hexadecimal digits, which are sent instead".into());
+            if !prefers_hex && text.as_ref().is_some_and(|text| *text != String::from_utf8_lossy(&bytes)) {
+                return Err(format!(
+                    "the text and the hexadecimal digits of the header {name:?} differ; delete the digits to send the \
+                     text, or pass --ignore text to send the bytes"
+                ));
             }
             Ok((name.clone(), Some(bytes)))
         }

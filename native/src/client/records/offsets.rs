@@ -57,11 +57,12 @@ pub(crate) fn is_internal(topic: &MetadataResponseTopic) -> bool {
 }
 
 /// Fails if deleting the topic `name` or its records would destroy the state of the cluster or of the Schema Registry.
-pub(crate) fn check_deletable(name: &str) -> Outcome {
-    // `Topic.INTERNAL_TOPICS`, and two that brokers do not mark as internal.
+pub(crate) fn check_deletable(cluster: &mut Connections, name: &str) -> Outcome {
+    // `Topic.INTERNAL_TOPICS`, and two that brokers do not mark as internal. A login may be unable to describe them.
     const INTERNAL: [&str; 5] =
         ["__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata", "_schemas"];
-    if INTERNAL.contains(&name) {
+    // Other vendors' brokers mark further topics.
+    if INTERNAL.contains(&name) || name.starts_with('_') && topic(cluster, name).is_ok_and(|it| it.is_internal) {
         return Err(Failure::usage(format!("{name} is an internal topic, whose records hold the cluster's state")));
     }
     Ok(())

@@ -164,14 +164,18 @@ impl<'a> Record<'a> {
     }
 
     /// Whether a scan with this `filter` returns the record. If it cannot be [tested](Self::test), its stored bytes
-    /// decide, except in an [outage](Self::outage), after which it may be a match.
+    /// decide, and the decoder [notes that](Decoder::untested). In an [outage](Self::outage) it may be a match.
     pub(crate) fn passes(&self, filter: &Filter) -> bool {
         self.test(filter).unwrap_or_else(|why| {
-            let passes = filter.matches(self) || self.outage().is_some();
-            if let Some(decoder) = self.value.decoder.filter(|_| !passes) {
-                decoder.untested.get_or_init(|| (self.partition, self.offset, why));
+            if self.outage().is_some() {
+                return true;
             }
-            passes
+            self.test_with_binary_key(filter).unwrap_or_else(|| {
+                if let Some(decoder) = self.value.decoder {
+                    decoder.untested.get_or_init(|| (self.partition, self.offset, why));
+                }
+                filter.matches(self)
+            })
         })
     }
 

@@ -68,7 +68,9 @@ fn read_page(session: &mut Session, request: &ReadRecords, query: &Query) -> Out
     let ((earlier, has_earlier), (later, has_later)) = (scan.earlier(), scan.later());
     let (scanned, remaining) = (scan.scanned(), scan.remaining());
     let held_back = query.latest.as_ref().and_then(|latest| held_back_note(latest.held_back));
-    let problems = scan.problems.iter().map(|(_, failure)| failure.to_string()).chain(held_back).collect();
+    let untested = decoder.untested().map(|cause| format!("The result may be wrong, because {cause}."));
+    let problems = scan.problems.iter().map(|(_, failure)| failure.to_string());
+    let problems = problems.chain(held_back).chain(untested).collect();
     Ok(Page { records, scanned, remaining, indexing: None, earlier, later, has_earlier, has_later, problems, command })
 }
 

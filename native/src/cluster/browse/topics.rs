@@ -182,7 +182,7 @@ fn empty(session: &mut Session, request: EmptyTopic) -> Outcome<Done> {
 }
 
 fn delete(session: &mut Session, request: DeleteTopic) -> Outcome<Done> {
-    offsets::check_deletable(&request.topic)?;
+    offsets::check_deletable(&mut session.cluster, &request.topic)?;
     delete_topic(&mut session.cluster, &request.topic)?;
     Ok(Done { command: request.command(&session.connection()) })
 }

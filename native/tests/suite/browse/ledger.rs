@@ -28,7 +28,12 @@ fn filtered_runs_add_up_and_outlast_the_destinations_records() {
     assert!(resend(&browser, &format!("{dead} --to {to} --if-sent skip")).contains("Sent 600 records."));
     browser.shell(&format!("kafka-lab topics empty {to} -b $B"));
     assert!(resend(&browser, &format!("{dead} --to {to} --if-sent skip")).contains("Sent 0 records."));
-    assert!(resend(&browser, &format!("{dead} --to {to} --record 0:7")).contains("Duplicates: 1 record"));
+    browser
+        .assert_fails(&format!("kafka-lab resend {dead} --to {to} -b $B"), &["an earlier run has sent", "--if-sent"]);
+    assert_eq!(count(&browser, &to), 0);
+    assert!(
+        resend(&browser, &format!("{dead} --to {to} --record 0:7 --if-sent send")).contains("Duplicates: 1 record")
+    );
     assert!(resend(&browser, &format!("{dead} --to {other} --if-sent skip")).contains("Sent 1,200 records."));
 
     browser.call(&DeleteTopic { topic: dead.clone() });

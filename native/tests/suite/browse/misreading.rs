@@ -45,11 +45,28 @@ fn an_export_gets_another_schema_and_bytes_need_no_text() {
     );
     assert_eq!(browser.shell(&script), "{\"units\":300.0}\n");
 
-    fill(&browser, "plain", [None, Some("")].map(|text| json!({ "key": "k", "value": text, "value_hex": "6869" })));
-    assert_eq!(browser.shell("kafka-lab consume --topic plain -e -K : -b $B"), "k:hi\nk:hi\n");
-    let edited = r#"echo '{"value":{},"value_schema_id":1,"timestamp":1767225600}' | kafka-lab produce plain --input json -b $B 2>&1"#;
-    let notes = browser.shell(edited);
-    assert!(notes.contains("sent as plain JSON") && notes.contains("Unix seconds"), "{notes}");
+    let import = |line: &str| format!("echo '{line}' | kafka-lab produce plain --input json -b $B");
+    browser.shell(&import(r#"{"key":"k","value_hex":"6869"}"#));
+    for text in ["null", r#""""#] {
+        let line = import(&format!(r#"{{"key":"k","value":{text},"value_hex":"6869"}}"#));
+        browser.assert_fails(&line, &["differ", "--ignore text"]);
+        browser.shell(&format!("{line} --ignore text"));
+    }
+    assert_eq!(browser.shell("kafka-lab consume --topic plain -e -K : -b $B"), "k:hi\nk:hi\nk:hi\n");
+    browser.assert_fails(&import(r#"{"value":{},"value_schema_id":1}"#), &["cannot read plain JSON"]);
+    browser.assert_fails(&import(r#"{"value":{},"timestamp":1767225600}"#), &["Unix seconds"]);
+}
+
+#[test]
+fn a_search_fails_if_it_could_not_see_the_fields() {
+    let browser = with_stock();
+    let search = "TMPDIR=. kafka-lab consume stock --exit -b $B --filter 'value.units > 9'";
+    browser.assert_fails(search, &["the result may be wrong", "stock-0 offset 0", "--no-decode"]);
+    assert_eq!(browser.shell(&format!("{search} --no-decode")), "");
+    browser
+        .assert_fails("TMPDIR=. kafka-lab resend stock --to copy -b $B --filter 'value.units > 9'", &["cannot test"]);
+    browser.assert_fails("kafka-lab consume stock --exit -b $B --value-format json", &["could not be decoded"]);
+    assert_eq!(browser.shell(&search.replace("TMPDIR=. ", "")).lines().count(), 1);
 }
 
 #[test]

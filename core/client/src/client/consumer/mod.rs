@@ -220,6 +220,10 @@ impl Consumer {
         self.membership.iter_mut().for_each(Membership::disable_auto_commit);
     }
 
+    pub(crate) fn set_max_poll_records(&mut self, records: usize) {
+        self.config.max_poll_records = records;
+    }
+
     pub fn view(&self) -> ConsumerView {
         let committed = |p: &TopicPartition| self.membership.as_ref().and_then(|m| m.committed(p)).unwrap_or(-1);
         let position = |(partition, position): (&TopicPartition, &Position)| PositionView {

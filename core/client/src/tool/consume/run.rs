@@ -14,6 +14,11 @@ use lab_runtime::{
 use super::source::{Polled, Source};
 use crate::tool::{INTERRUPT, Out};
 
+/// The time within which a reader must take one poll's records for the next poll to be larger.
+const QUICK_READ_MS: u64 = 250;
+/// The default of `max.poll.records`.
+const MAX_POLL_RECORDS: usize = 500;
+
 /// The parts in which the consuming commands differ: the format of a record, and the messages.
 pub trait ConsumeCommand: Send + Sync {
     /// Called for each response from a broker, before any record in it is passed on.
@@ -52,6 +57,9 @@ pub struct ConsumeOptions {
     pub skips_errors: bool,
     /// The maximum time to wait for the group coordinator on close.
     pub close_timeout_ms: u64,
+    /// Whether a poll returns only as many records as the reader of standard output takes quickly. The offsets then
+    /// keep up with a slow reader, and waiting for it does not exceed `max.poll.interval.ms`.
+    pub follows_reader: bool,
 }
 
 #[derive(Clone)]
@@ -62,6 +70,10 @@ pub(in crate::tool) struct ConsumeLoop {
     options: ConsumeOptions,
     command: Arc<dyn ConsumeCommand>,
     last_ms: u64,
+    /// The most records in the next poll, if the loop [follows the reader](ConsumeOptions::follows_reader).
+    poll_size: usize,
+    /// The time of the last poll that returned records, until they are written.
+    polled_ms: Option<u64>,
     /// Whether a write to standard output is complete only once the caller confirms it, unlike in the page's console.
     is_piped: bool,
     /// The records that are on their way to standard output, each with its length there, or `None` if it was skipped.
@@ -79,8 +91,19 @@ impl ConsumeLoop {
         is_piped: bool,
         now_ms: u64,
     ) -> Self {
-        let (unwritten, stopping) = (Vec::new(), options.max_records == Some(0));
-        Self { consumer, read: 0, options, command, last_ms: now_ms, is_piped, unwritten, stopping, close_by_ms: None }
+        Self {
+            consumer,
+            read: 0,
+            stopping: options.max_records == Some(0),
+            options,
+            command,
+            last_ms: now_ms,
+            poll_size: 1,
+            polled_ms: None,
+            is_piped,
+            unwritten: Vec::new(),
+            close_by_ms: None,
+        }
     }
 
     /// Handles a network event, timer or interrupt, then polls the consumer and prints the records to `out`. Returns
@@ -95,8 +118,12 @@ impl ConsumeLoop {
             input => self.consumer.handle(ctx, input),
         }
         while !self.stopping && self.unwritten.is_empty() {
+            if self.options.follows_reader {
+                self.consumer.limit_polls(self.poll_size);
+            }
             let records = self.consumer.poll(ctx);
             let is_empty = records.is_empty();
+            self.polled_ms = (!is_empty).then(|| ctx.ms());
             self.print(ctx, records, out);
             self.check(out);
             if is_empty {
@@ -133,6 +160,10 @@ impl ConsumeLoop {
     /// Ends the pending write, of which the last `missing` bytes did not reach standard output. The records that were
     /// written whole count as processed. If there are others, the consumer returns to them and stops.
     pub(crate) fn written(&mut self, ctx: &mut Ctx<'_>, mut missing: usize) {
+        if let Some(polled_ms) = self.polled_ms.take() {
+            let is_quick = ctx.ms() - polled_ms <= QUICK_READ_MS;
+            self.poll_size = if is_quick { self.poll_size * 2 } else { self.poll_size / 4 }.clamp(1, MAX_POLL_RECORDS);
+        }
         while missing > 0
             && let Some((polled, len)) = self.unwritten.pop()
         {

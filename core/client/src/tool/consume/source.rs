@@ -80,6 +80,12 @@ impl Source {
         }
     }
 
+    pub(crate) fn limit_polls(&mut self, records: usize) {
+        if let Self::Offsets(consumer) = self {
+            consumer.set_max_poll_records(records);
+        }
+    }
+
     /// Ensures that the records polled since the last offset commit are delivered again.
     pub(crate) fn stop_committing(&mut self) {
         if let Self::Offsets(consumer) = self {

@@ -1,6 +1,8 @@
 //! The loop behind `kafka-console-producer` and `kafka-lab produce`. It reads no faster than the cluster acknowledges,
 //! and however the input ends, it flushes the records that it has read.
 
+use std::collections::VecDeque;
+
 use bytes::Bytes;
 use lab_runtime::{
     command::Command,
@@ -61,6 +63,8 @@ pub(in crate::tool) struct ProduceLoop {
     pub results: u64,
     command: Box<dyn ProduceCommand>,
     lines: LineSplitter,
+    /// The lines that the caller has parsed itself. Each is a record, or `None` if it is left out.
+    parsed: VecDeque<Option<Record>>,
     /// The number of the last line that was reported as too long.
     long_line: u64,
     /// Whether the producer aborts transactions on purpose (the property `aborts`), so that an abort is no error.
@@ -102,6 +106,7 @@ impl ProduceLoop {
             results: 0,
             command,
             lines,
+            parsed: VecDeque::new(),
             long_line: 0,
             expects_aborts,
             is_piped,
@@ -127,6 +132,13 @@ impl ProduceLoop {
                 self.lines.finish();
                 self.phase = Phase::Draining;
             }
+        }
+    }
+
+    /// Buffers lines that need no parsing, in place of standard input.
+    pub(crate) fn input_parsed(&mut self, lines: Vec<Option<Record>>) {
+        if self.phase == Phase::Reading {
+            self.parsed.extend(lines);
         }
     }
 
@@ -204,6 +216,13 @@ impl ProduceLoop {
     fn next_record(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<Record> {
         while self.phase != Phase::Closing {
             let number = self.lines.number + 1;
+            if let Some(parsed) = self.parsed.pop_front() {
+                self.lines.number = number;
+                match parsed {
+                    Some(record) => return Some(record),
+                    None => continue,
+                }
+            }
             match self.lines.next_line() {
                 Some(Line::Text(line)) => match self.command.parse(line, number, out) {
                     Parsed::Record(record) => return Some(record),

@@ -123,6 +123,11 @@ impl Later {
         }
     }
 
+    /// Makes the lookups in a partition ignore the records from the offset `end` on.
+    pub(super) fn end_at(&mut self, topic: &str, partition: i32, end: i64) {
+        self.partitions.insert((topic.to_owned(), partition), Index { read: Some(end..end), ..Index::default() });
+    }
+
     /// Whether the producer of `lookalike` began with two different selected records. A run does, and an application
     /// hardly ever.
     pub(super) fn is_run(&self, lookalike: &Lookalike) -> bool {

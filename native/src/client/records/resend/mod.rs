@@ -1,6 +1,8 @@
 //! Sends stored records again, for `resend` and the browser: first a preview of all of them, and then the run.
+//! An import has the same [`Safeguards`].
 
 mod destination;
+mod imported;
 mod later;
 mod ledger;
 mod lock;
@@ -15,11 +17,14 @@ use std::time::{Duration, Instant};
 
 use lab_browse::{
     records::Seek,
-    resend::{Obstacle, Preview, Resend},
+    resend::{Obstacle, Preview, Resend, Treatment},
 };
 
 use self::route::{Pass, Router, Unsent};
-pub(crate) use self::send::send;
+pub(crate) use self::{
+    imported::{Choices, Safeguards},
+    send::send,
+};
 use super::{Decoder, Query, Scan, Step, offsets, stream};
 use crate::{
     base::failure::{Failure, Outcome},
@@ -83,11 +88,14 @@ pub(crate) fn preview(
         return Err(failure);
     }
 
+    // It may be one of the records that the user wants to send.
+    if let Some(cause) = decoder.untested() {
+        return Err(Failure::usage(format!("nothing was sent, because {cause}"))
+            .next("Choose its Schema Registry or its format. The format hex tests the stored bytes."));
+    }
+
     let topics = Vec::from_iter(router.destinations.usable().map(|(name, _)| name));
-    let untested = decoder.untested.get();
     let preview = Preview {
-        untested: untested
-            .map(|(partition, offset, why)| format!("{}-{partition} offset {offset}: {why}", request.topic)),
         scanned: scan.scanned(),
         searched: router.later.scanned,
         remaining: scan.remaining(),
@@ -101,6 +109,15 @@ pub(crate) fn preview(
     };
     let unfinished = preview.continuation(request).map(|next| Unfinished { next, router });
     Ok((preview, unfinished))
+}
+
+/// Returns the next step for a command that has stopped at a record whose key has a newer value, or may have.
+pub(crate) fn superseded_step(chosen: Option<Treatment>) -> &'static str {
+    match chosen {
+        None => "Keep the newer values with --if-superseded skip, or replace them with --if-superseded send.",
+        // Skipping needs knowledge that is missing.
+        Some(_) => "Use a login that may read the destination, select fewer records, or pass --if-superseded send.",
+    }
 }
 
 /// Returns a router that knows the originals of the dead letters which precede `request` in its run.

@@ -23,16 +23,12 @@ impl Router {
     ) -> Result<(), Unsent> {
         let topic = &routed.record.topic;
         let if_sent = self.request.if_sent;
-        // Copying a record twice can be intended, as in a replay, so only a dead letter that goes back needs a choice.
-        let needs_choice = if_sent.is_none() && routed.identity.is_some();
 
         let standing = match self.ledgers.standing(topic, (stored.partition, stored.offset)) {
             // The original corrects the changed letter that was sent for it.
             Standing::Marked(Mark::Changed) if facts.restored > 0 => return Ok(()),
             Standing::Marked(_) => {
-                if needs_choice || if_sent.is_some() {
-                    treat(if_sent, Choice::Sent, format!("an earlier run has sent it to {topic}"))?;
-                }
+                treat(if_sent, Choice::Sent, format!("an earlier run has sent it to {topic}"))?;
                 facts.sent_before += 1;
                 return Ok(());
             }
@@ -64,7 +60,7 @@ impl Router {
         if may_be_unrecorded && if_sent == Some(Treatment::Skip) {
             return Err(Unsent::Presumed(topic.clone()));
         }
-        if may_be_unrecorded && needs_choice && (standing == Standing::Unknown || self.later.is_run(&lookalike)) {
+        if may_be_unrecorded && if_sent.is_none() && (standing == Standing::Unknown || self.later.is_run(&lookalike)) {
             let reason =
                 format!("{topic} has received an equal record since, perhaps from a run that was not recorded");
             return Err(Unsent::Obstacle(reason, Some(Choice::Sent)));

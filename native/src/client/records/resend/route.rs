@@ -12,7 +12,7 @@ use lab_browse::{
     records::Cursor,
     resend::{Choice, Contents, Preview, Resend, Treatment},
 };
-use lab_client::client::{Record as NewRecord, partition_for_key};
+use lab_client::client::Record as NewRecord;
 
 use super::{
     PATIENCE,
@@ -116,9 +116,8 @@ impl Routed {
         })
     }
 
-    /// Whether compaction may keep the record instead of another value of its key.
     fn may_replace(&self) -> bool {
-        self.record.key.is_some() && self.destination.may_be_compacted()
+        self.destination.may_replace(&self.record)
     }
 }
 
@@ -369,7 +368,7 @@ impl Router {
         origin: Option<&DeadLetter>,
         destination: Destination,
     ) -> Result<Option<i32>, Unsent> {
-        let of_key = partition_of_key(record, destination);
+        let of_key = destination.partition_of_key(record);
         if self.request.by_key {
             return Ok(of_key);
         }
@@ -406,16 +405,8 @@ impl Router {
             None => found.key.timestamp > *created_ms,
         };
         let is_superseded = is_key_newer && found.key.offset > found.copy.offset;
-        let table = match destination.is_compacted {
-            Some(_) => format!("the compacted topic {topic}"),
-            None => format!("{topic}, which may be compacted (reading its cleanup.policy needs DescribeConfigs)"),
-        };
-        if routed.may_replace() && is_superseded {
-            treat(if_superseded, Choice::Superseded, format!("it would replace a newer value of its key in {table}"))?;
-        } else if routed.may_replace() && !found.is_complete && if_superseded != Some(Treatment::Send) {
-            let why = if found.is_unreadable { "the topic cannot be read" } else { "too many records are selected" };
-            let reason = format!("it is unknown whether its key has a newer value in {table}, because {why}");
-            return Err(Unsent::Obstacle(reason, Some(Choice::Superseded)));
+        if routed.may_replace() {
+            destination.check_replacement(topic, &found, is_superseded, if_superseded)?;
         } else if is_superseded && if_superseded == Some(Treatment::Skip) {
             return Err(Unsent::Skipped);
         }
@@ -423,7 +414,7 @@ impl Router {
 
         // Adding partitions moves keys. A hash alone does not show that, because clients have different partitioners.
         if let Some(partition) =
-            partition_of_key(record, *destination).filter(|it| *it != lookup.partition && !keeps_partitions)
+            destination.partition_of_key(record).filter(|it| *it != lookup.partition && !keeps_partitions)
         {
             let there = self.search(routed, Lookup { partition, from: 0, ..lookup }, pass)?;
             if there.is_unreadable || there.key.timestamp > found.key.timestamp.max(*created_ms) {
@@ -443,10 +434,6 @@ pub(super) fn treat(chosen: Option<Treatment>, choice: Choice, reason: String) -
         Some(Treatment::Skip) => Err(Unsent::Skipped),
         None => Err(Unsent::Obstacle(reason, Some(choice))),
     }
-}
-
-fn partition_of_key(record: &NewRecord, destination: Destination) -> Option<i32> {
-    record.key.as_ref().map(|key| partition_for_key(key, destination.partitions) as i32)
 }
 
 /// Returns a record with the same key, value, headers and timestamp.
