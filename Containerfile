@@ -22,8 +22,8 @@ COPY container /usr/local/share/container
 # The same user id and directories as the apache/kafka image, so that its compose files work.
 RUN useradd --uid 1000 --create-home appuser \
  && sh /usr/local/share/container/install.sh / \
- && chown -R appuser:root /etc/confluent /etc/kafka /mnt/shared/config /var/lib/kafka \
- && chmod -R g+w /etc/confluent /etc/kafka /mnt/shared/config /var/lib/kafka
+ && chown -R appuser:root /bitnami /etc/confluent /etc/kafka /mnt/shared/config /var/lib/kafka \
+ && chmod -R g+w /bitnami /etc/confluent /etc/kafka /mnt/shared/config /var/lib/kafka
 USER 1000
 EXPOSE 9092
 ENTRYPOINT ["/usr/local/bin/entrypoint"]

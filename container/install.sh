@@ -22,5 +22,6 @@ test -L "$root/opt/kafka/bin/kafka-topics.sh"
 
 confluent=$root/etc/confluent/docker
 install -d "$confluent" "$root/etc/kafka/secrets" "$root/mnt/shared/config" "$root/var/lib/kafka/data"
+install -d "$root/bitnami/kafka"
 install "$here"/confluent/* "$confluent"
 touch "$confluent/bash-config" "$confluent/ensure" "$root/etc/kafka/kafka.properties"

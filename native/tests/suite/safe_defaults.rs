@@ -1,6 +1,10 @@
 //! Commands that could lose or change data do the right thing by default, or stop before they change anything.
 
-use std::{fs, process::Output};
+use std::{
+    fs,
+    io::Read,
+    process::{Output, Stdio},
+};
 
 use kafka_lab::{
     client::clients::{RunningProducer, block_on, check},
@@ -105,4 +109,73 @@ fn csv_guards_a_formula_but_not_a_negative_number() {
     let csv = printed(&cluster, "consume cells --exit --csv");
     let values = Vec::from_iter(csv.lines().skip(1).map(|row| row.split(',').nth(6).unwrap().trim_matches('"')));
     assert_eq!(values, cells.map(|(_, cell)| cell));
+}
+
+#[test]
+fn a_group_commits_only_what_its_reader_has_taken_from_the_pipe() {
+    let cluster = TestCluster::builder().topic("orders", 1).start().unwrap();
+    for value in ["a", "b", "c", "d"] {
+        printed(&cluster, &format!("produce orders --value {value}"));
+    }
+
+    let mut consume = lab(&["consume", "orders", "--group", "billing", "--exit", "-b", cluster.bootstrap_servers()]);
+    let mut consumer = consume.stdout(Stdio::piped()).spawn().unwrap();
+    let mut pipe = consumer.stdout.take().unwrap();
+    pipe.read_exact(&mut [0; 4]).unwrap();
+    // The signal makes it commit now, as its timer would later.
+    crate::lab::signal(consumer.id(), "TERM");
+    consumer.wait().unwrap();
+    assert_eq!(printed(&cluster, "consume orders --group billing --exit"), "c\nd\n");
+}
+
+#[test]
+fn a_shift_moves_every_partition_with_records_or_none() {
+    let cluster = TestCluster::builder().topic("orders", 3).start().unwrap();
+    printed(&cluster, "produce orders --partition 0 --value tea");
+    printed(&cluster, "groups reset-offsets billing --topic orders --partition 0 --to 1");
+    printed(&cluster, "groups reset-offsets billing --topic orders --shift-by -1");
+
+    printed(&cluster, "produce orders --partition 1 --value coffee");
+    assert_fails(&cluster, "groups reset-offsets billing --topic orders --shift-by 1", "no offset in orders-1");
+    assert_eq!(printed(&cluster, "consume orders --group billing --exit").lines().count(), 2);
+}
+
+#[test]
+fn a_container_keeps_its_records_where_its_compose_file_mounts_a_volume() {
+    for (prefix, earlier, expected) in [
+        ("KAFKA_CFG_", None, "bitnami/kafka/data"),
+        ("KAFKA_", None, "var/lib/kafka/data"),
+        ("KAFKA_CFG_", Some("var/lib/kafka/data"), "var/lib/kafka/data"),
+    ] {
+        let root = tempfile::tempdir().unwrap();
+        for dir in ["bitnami/kafka", "var/lib/kafka/data"] {
+            fs::create_dir_all(root.path().join(dir)).unwrap();
+        }
+        let port = crate::lab::free_ports();
+        let variables = [
+            ("NODE_ID", "1".to_owned()),
+            ("PROCESS_ROLES", "controller,broker".into()),
+            ("CONTROLLER_LISTENER_NAMES", "CONTROLLER".into()),
+            ("LISTENERS", format!("PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{}", port + 1)),
+            ("CONTROLLER_QUORUM_VOTERS", format!("1@127.0.0.1:{}", port + 1)),
+        ];
+        let run_node = |log_dir: Option<&str>| {
+            let mut node = lab(&["node", "--mount-root", root.path().to_str().unwrap()]);
+            node.envs(variables.iter().map(|(name, value)| (format!("{prefix}{name}"), value)));
+            let mut node = node.envs(log_dir.map(|dir| ("KAFKA_LOG_DIRS", root.path().join(dir)))).spawn().unwrap();
+            let produced =
+                crate::lab::run(&["produce", "orders", "--value", "kept", "-b", &format!("127.0.0.1:{port}")]);
+            crate::lab::signal(node.id(), "TERM");
+            node.wait().unwrap();
+            assert!(produced.status.success(), "{produced:?}");
+        };
+        earlier.inspect(|dir| run_node(Some(dir)));
+        run_node(None);
+
+        let has_records = |dir: &&str| root.path().join(dir).join("orders-0").exists();
+        assert_eq!(
+            Vec::from_iter(["bitnami/kafka/data", "var/lib/kafka/data"].into_iter().filter(has_records)),
+            [expected]
+        );
+    }
 }

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{bitnami, java, secret_files, security};
+use super::{bitnami, java, log_dirs, secret_files, security, volume};
 use crate::base::{
     failure::{Failure, Outcome, While},
     java_options::JavaOptions,
@@ -36,8 +36,8 @@ const SINGLE_NODE: &str = "process.roles=broker,controller
 node.id=1
 controller.listener.names=CONTROLLER
 controller.quorum.bootstrap.servers=localhost:9093
-log.dir=/tmp/kraft-combined-logs
 ";
+const SINGLE_NODE_DIR: &str = "/tmp/kraft-combined-logs";
 
 /// The settings with which the internal topics need only one broker.
 const ONE_REPLICA: &str = "offsets.topic.replication.factor=1
@@ -58,6 +58,8 @@ pub(crate) struct Environment {
     pub(crate) java: JavaOptions,
     /// Whether the configuration is read only to format a directory, which needs no JAAS file.
     pub(crate) only_formats: bool,
+    /// The root directory of the container, if the variables were read.
+    pub(crate) root: Option<PathBuf>,
 }
 
 impl Environment {
@@ -66,7 +68,21 @@ impl Environment {
         let mut variables = settings(std::env::vars_os())?;
         let mut warnings = secret_files::apply(&mut variables, root)?;
         warnings.extend(variables.iter().flat_map(|one| one.warnings.clone()));
-        Ok(Self { variables, warnings, java: JavaOptions::of_process(), only_formats: false })
+        Ok(Self { variables, warnings, java: JavaOptions::of_process(), only_formats: false, root: Some(root.into()) })
+    }
+
+    /// Returns the settings of a node that has no file.
+    pub(crate) fn without_file(&self) -> Outcome<Pairs> {
+        check_default_node(&self.variables)?;
+        let mut pairs = merge(None, &self.variables);
+        let has_roles = self.variables.iter().any(|one| one.key == ROLES);
+        let default = if has_roles { log_dirs::DEFAULT } else { SINGLE_NODE_DIR };
+        if let Some(root) = &self.root
+            && let Some(dir) = volume::find(root, &self.variables, default)?
+        {
+            pairs.push(("log.dirs".into(), dir.display().to_string()));
+        }
+        Ok(pairs)
     }
 }
 
@@ -149,7 +165,7 @@ pub(crate) fn mounted_file(root: &Path) -> Outcome<Option<PathBuf>> {
 
 /// Fails if a node without a file would become the default node, which is open to all, although a variable that is
 /// not understood seems to configure its listeners or security.
-pub(crate) fn check_default_node(variables: &[Variable]) -> Outcome {
+fn check_default_node(variables: &[Variable]) -> Outcome {
     let is_default = variables.iter().all(|one| one.key != ROLES);
     match variables.iter().find(|one| is_default && security::is_unknown_security_key(&one.key)) {
         None => Ok(()),
@@ -234,6 +250,7 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[Variable]) -> Pairs {
 /// `advertised` is the user's `advertised.listeners`, and defaults to `PLAINTEXT://localhost:9092`.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = [SINGLE_NODE, ONE_REPLICA].map(super::parse).concat();
+    pairs.push(("log.dir".into(), SINGLE_NODE_DIR.into()));
     if !has_listeners {
         let advertised = advertised.map_or(SINGLE_ADVERTISED, String::as_str);
         pairs.push((ADVERTISED.into(), advertised.into()));

@@ -7,12 +7,15 @@ use lab_server::{broker, controller};
 
 use super::ServerConfig;
 
+/// The default of `log.dir`.
+pub(super) const DEFAULT: &str = "/tmp/kafka-logs";
+
 /// Returns the directory of the metadata log and the log directories, as the settings have them. `get` looks up a key.
 pub(super) fn written<'a>(get: impl Fn(&str) -> Option<&'a str>) -> (PathBuf, Vec<PathBuf>) {
     let listed = value::items(get("log.dirs").or_else(|| get("log.dir")).unwrap_or_default());
     let mut dirs: Vec<PathBuf> = listed.into_iter().filter(|dir| !dir.is_empty()).map(PathBuf::from).collect();
     if dirs.is_empty() {
-        dirs.push("/tmp/kafka-logs".into());
+        dirs.push(DEFAULT.into());
     }
     let metadata = get("metadata.log.dir").map(str::trim).filter(|dir| !dir.is_empty());
     (metadata.map_or_else(|| dirs[0].clone(), PathBuf::from), dirs)

@@ -12,6 +12,7 @@ mod security;
 #[cfg(test)]
 mod tests;
 mod tuning;
+mod volume;
 
 use std::{collections::BTreeMap, fmt, path::PathBuf};
 

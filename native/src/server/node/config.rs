@@ -57,8 +57,7 @@ pub(crate) fn read_in(path: Option<&Path>, environment: &Environment) -> Outcome
 
 fn read_variables(environment: &Environment) -> Outcome<ServerConfig> {
     let variables = &environment.variables;
-    environment::check_default_node(variables)?;
-    properties::read_in(&environment::merge(None, variables), environment).map_err(|error| {
+    properties::read_in(&environment.without_file()?, environment).map_err(|error| {
         let failure = Failure::new(error.to_string());
         if error.key.is_empty() {
             return failure.next("Correct the KAFKA_* variables, or give a file with --config.");
