@@ -210,10 +210,6 @@ pub(crate) const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Controller,
         "Only real controllers register themselves in the metadata log. Simulated ones do not.",
     ),
-    choice(
-        Area::Broker,
-        "An OAUTHBEARER listener with a JWKS starts without an expected audience or issuer, as in Kafka 4.3. Kafka 4.4 requires them, or a setting that waives each.",
-    ),
     not_built(
         Area::Replication,
         "One log is compacted at a time, as fast as the disk allows: log.cleaner.threads and log.cleaner.io.max.bytes.per.second are stored and have no effect. Fetch, ShareFetch, ListOffsets, compaction and a coordinator's loading read on worker threads after a page cache miss, if Linux offers non-blocking reads for the file system. Recovery, repairs and moves between log directories read on the event loop, so their misses delay all clients.",

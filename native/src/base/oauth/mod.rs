@@ -6,8 +6,7 @@
 //! `extension_NAME` work too, and so do librdkafka's keys. For a provider with a private CA, give `ssl.truststore.*` as
 //! JAAS options, not as keys.
 //!
-//! Without `sasl.oauthbearer.expected.audience`, a token that has an audience is rejected, unless
-//! `sasl.oauthbearer.allow.unverified.audience` is `true`. Tokens must be signed with RSA, P-256 or P-384. If
+//! Tokens must be signed with RSA, P-256 or P-384. If
 //! `KAFKA_OPTS` sets `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls`, both URLs must be in that list. No HTTP proxy
 //! is used.
 //!

@@ -75,6 +75,7 @@ impl Setup {
             listener.name.broker.oauthbearer.{jaas}listener.name.controller.oauthbearer.{jaas}{url}
             {JWKS_URL}={}/keys\nsasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms=200
             sasl.login.retry.backoff.max.ms=200\nsasl.oauthbearer.clock.skew.seconds=0
+            sasl.oauthbearer.allow.unverified.audience=true\nsasl.oauthbearer.allow.unverified.issuer=true
             authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
             super.users=User:node;User:app\n{settings}",
             self.provider.url
@@ -189,6 +190,8 @@ fn a_node_does_not_start_without_its_keys_and_token() {
         (format!("{JWKS_URL}={}/other?key=b-secret", setup.provider.url), "use the URL in its jwks_uri"),
         (format!("{JWKS_URL}=https://127.0.0.1:{}", setup.port + 2), "Connection refused"),
         (format!("{JWKS_URL}="), "unsigned tokens are not supported"),
+        ("sasl.oauthbearer.allow.unverified.issuer=false".into(), "needs sasl.oauthbearer.expected.issuer"),
+        ("sasl.oauthbearer.allow.unverified.audience=false".into(), "needs sasl.oauthbearer.expected.audience"),
         (format!("{TOKEN_URL}="), "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url"),
         ("sasl.oauthbearer.client.credentials.client.secret=b-secret".into(), "HTTP status 401: invalid_client"),
         ("sasl.oauthbearer.assertion.file=a".into(), "assertions are not supported"),

@@ -13,8 +13,6 @@ pub(super) struct Validator {
     /// The text of the JWKS, which the driver may renew.
     pub(super) jwks: Secret,
     pub(super) audiences: Vec<String>,
-    /// Whether a token for any audience is accepted if `audiences` is empty.
-    pub(super) allows_any_audience: bool,
     pub(super) issuer: Option<String>,
     pub(super) subject_claim: String,
     pub(super) clock_skew_ms: i64,
@@ -93,8 +91,7 @@ impl Validator {
         if claims.get("nbf").is_some() && now_ms.saturating_add(self.clock_skew_ms) < time_ms("nbf")? {
             return Err("the token is not valid yet (nbf)".into());
         }
-        // A token for an audience is rejected unless the server names itself as that audience (RFC 7519, 4.1.3).
-        if !self.audiences.is_empty() || (claims.get("aud").is_some() && !self.allows_any_audience) {
+        if !self.audiences.is_empty() {
             let audiences = claims["aud"].as_array().map_or(std::slice::from_ref(&claims["aud"]), Vec::as_slice);
             if !audiences.iter().any(|audience| self.audiences.iter().any(|expected| audience == expected)) {
                 return Err("the token's audience is not in sasl.oauthbearer.expected.audience".into());

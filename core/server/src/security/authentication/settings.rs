@@ -157,12 +157,25 @@ fn read_mechanism(config: &NodeConfig, name: &str, mechanism: Mechanism) -> Resu
         Mechanism::ScramSha256 | Mechanism::ScramSha512 => Verifier::Scram,
         Mechanism::OAuthBearer => {
             let audiences = items(get("sasl.oauthbearer.expected.audience").unwrap_or_default());
+            let issuer = get("sasl.oauthbearer.expected.issuer").filter(|it| !it.trim().is_empty());
+            let jwks = jwks(config, name)?;
+            let is_waived = |claim: &str| {
+                let waiver = get(&format!("sasl.oauthbearer.allow.unverified.{claim}"));
+                waiver.is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
+            };
+            // A provider may sign the tokens of all its tenants and services with the same keys (`BrokerJwtValidator`).
+            for (claim, is_expected) in [("audience", !audiences.is_empty()), ("issuer", issuer.is_some())] {
+                if !is_expected && !is_waived(claim) {
+                    return Err(format!(
+                        "OAUTHBEARER needs sasl.oauthbearer.expected.{claim}. To accept tokens with any {claim}, set \
+                         sasl.oauthbearer.allow.unverified.{claim}=true"
+                    ));
+                }
+            }
             Verifier::Tokens(Validator {
-                jwks: jwks(config, name)?,
+                jwks,
                 audiences: audiences.into_iter().map(Into::into).collect(),
-                allows_any_audience: get("sasl.oauthbearer.allow.unverified.audience")
-                    .is_some_and(|it| it.trim().eq_ignore_ascii_case("true")),
-                issuer: get("sasl.oauthbearer.expected.issuer").map(Into::into),
+                issuer: issuer.map(Into::into),
                 subject_claim: get("sasl.oauthbearer.sub.claim.name").unwrap_or("sub").into(),
                 clock_skew_ms: i64::from(number(get, "sasl.oauthbearer.clock.skew.seconds", 30_i32)?) * 1000,
             })

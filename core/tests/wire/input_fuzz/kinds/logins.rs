@@ -24,6 +24,8 @@ pub(super) fn blocks() -> Box<dyn FnMut(u64)> {
     let mechanisms = Mechanism::ALL.map(Mechanism::name).join(",");
     config.properties.insert("sasl.enabled.mechanisms".into(), mechanisms);
     config.properties.insert("sasl.oauthbearer.jwks.endpoint.url".into(), "file:/jwks".into());
+    config.properties.insert("sasl.oauthbearer.expected.audience".into(), "kafka".into());
+    config.properties.insert("sasl.oauthbearer.allow.unverified.issuer".into(), "true".into());
     config.jwks.insert("file:/jwks".into(), include_str!("../../../engine/sasl/jwks.json").into());
     let started = Server::start(config);
     Box::new(move |seed| {
