@@ -12,6 +12,7 @@ pub mod part;
 pub mod pattern;
 pub mod printable;
 pub mod random;
+pub mod secrets;
 pub mod sorted;
 pub mod spelling;
 pub mod text;

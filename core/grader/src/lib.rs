@@ -53,5 +53,5 @@ pub use self::{
     challenge::{Challenge, Round},
     io::{Exit, Input, NO_RESPONSE, Output, Signal},
     report::Report,
-    round::{Chaos, ChaosFault, Cluster, Field, Grader, Identity, Schedule, Serializer, Sink, skipped},
+    round::{Chaos, ChaosFault, Cluster, Field, Grader, Identity, Remainder, Schedule, Serializer, Sink, skipped},
 };

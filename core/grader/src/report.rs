@@ -72,6 +72,9 @@ pub struct RoundReport {
     /// The fewest faults with which `chaos` saw the same violation again, if it looked for them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shrunk: Option<Vec<String>>,
+    /// For `chaos`, the faults that need another run of the program. They are not part of the file.
+    #[serde(skip)]
+    pub remainder: Option<crate::Remainder>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -215,12 +215,8 @@ pub(super) fn run(args: ChaosArgs) -> Outcome {
     let first_seed = grading.seed;
     let mut rounds: Vec<RoundReport> = Vec::new();
     for seed in first_seed..=first_seed + (args.runs - 1) {
-        let name = if args.runs == 1 { "chaos".into() } else { format!("seed-{seed}") };
-        // A lost record is a fact, however busy the machine was, and a repetition might hide it.
-        let grader = || Grader::chaos(&chaos, seed, wall_ms());
-        let mut round = grading.run_fairly(&name, grader, chaos.feeds(), RoundReport::only_missed_time_limits)?;
-        round.name = name;
-        grading.show(&round);
+        let name = if args.runs == 1 { "chaos".to_owned() } else { format!("seed-{seed}") };
+        let mut round = run_seed(&mut grading, &chaos, seed, &name, &mut rounds)?;
         let is_first_failure =
             round.verdict == Verdict::Failed && rounds.iter().all(|it| it.verdict != Verdict::Failed);
         if is_first_failure && !args.no_shrink && args.sequence.is_none() && !round.faults.is_empty() {
@@ -236,12 +232,40 @@ pub(super) fn run(args: ChaosArgs) -> Outcome {
     }
     let report = Report::new("chaos", first_seed, true, verdict::shell_text(&args.command), rounds);
     let repeat = |round: &RoundReport| {
-        let seed = round.name.strip_prefix("seed-").and_then(|seed| seed.parse().ok()).unwrap_or(first_seed);
+        let seed = round.name.strip_prefix("seed-").and_then(|rest| rest.split('.').next()?.parse().ok());
+        let seed = seed.unwrap_or(first_seed);
         [vec!["chaos".into()], repeating(options.clone(), seed, round.shrunk.as_deref())].concat()
     };
     let seed = args.report.seed.is_none().then(|| ["--seed".into(), first_seed.to_string().into()]);
     grading.options = options.iter().cloned().chain(seed.into_iter().flatten()).collect();
     grading.end(report, repeat, None)
+}
+
+/// Runs the program until it has had every fault that applies, or does not pass. Returns the last run, and adds the
+/// earlier ones to `passed`. Each has a new cluster, so a job that repeats its work makes no duplicates.
+fn run_seed(
+    grading: &mut Grading,
+    chaos: &Chaos,
+    seed: u64,
+    name: &str,
+    passed: &mut Vec<RoundReport>,
+) -> Outcome<RoundReport> {
+    let mut chaos = chaos.clone();
+    let mut number = 1;
+    loop {
+        let name = if number == 1 { name.to_owned() } else { format!("{name}.{number}") };
+        // A lost record is a fact, however busy the machine was, and a repetition might hide it.
+        let grader = || Grader::chaos(&chaos, seed, wall_ms());
+        let round = grading.run_fairly(&name, grader, chaos.feeds(), RoundReport::only_missed_time_limits)?;
+        let round = RoundReport { name, ..round };
+        grading.show(&round);
+        if round.verdict != Verdict::Passed || round.remainder.is_none() {
+            return Ok(round);
+        }
+        chaos.remainder.clone_from(&round.remainder);
+        passed.push(round);
+        number += 1;
+    }
 }
 
 /// Runs the program again with fewer faults, and notes in `round` the fewest that cause the same kind of violation.

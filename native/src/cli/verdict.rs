@@ -62,6 +62,7 @@ pub(super) struct Grading<'a> {
     command: &'a [OsString],
     report_file: Option<ReportFile>,
     junit_file: Option<ReportFile>,
+    secrets: Secrets,
     signals: Signals,
     runtime: Runtime,
 }
@@ -88,8 +89,9 @@ impl<'a> Grading<'a> {
             Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
         let signals = runtime.block_on(async { Signals::install() })?;
         let seed = args.seed.unwrap_or_else(|| 1 + random_u64() % 9999);
+        let secrets = Secrets::of_process();
         if !args.json {
-            print::line(&format!("{name}, seed {seed}: {}", shell_text(command)));
+            print::line(&format!("{name}, seed {seed}: {}", shell_text(&secrets.hide_in_words(command))));
         }
         Ok(Self {
             seed,
@@ -99,6 +101,7 @@ impl<'a> Grading<'a> {
             command,
             report_file,
             junit_file,
+            secrets,
             signals,
             runtime,
         })
@@ -142,6 +145,7 @@ impl<'a> Grading<'a> {
         });
         bar.finish_and_clear();
         let (mut report, pause) = result?;
+        self.secrets.hide_in(&mut report);
         let note =
             || format!("The machine was overloaded: the grader paused for {}.", seconds(pause.as_millis() as u64));
         report.notes.extend((pause >= OVERLOAD).then(note));
@@ -171,17 +175,16 @@ impl<'a> Grading<'a> {
         repeat: impl Fn(&RoundReport) -> Vec<OsString>,
         hint: Option<String>,
     ) -> Outcome {
-        let words = |round: &RoundReport| {
-            [vec!["kafka-lab".into()], repeat(round), vec!["--".into()], self.command.into()].concat()
-        };
-        let secrets = Secrets::of_process();
-        let masked = |words: &[OsString]| shell_text(&secrets.hide_in_words(words));
-        let mut public = Report { command: masked(self.command), options: masked(&self.options), ..report.clone() };
-        public.rounds.iter_mut().for_each(|round| secrets.hide_in(round));
+        let masked = |words: &[OsString]| shell_text(&self.secrets.hide_in_words(words));
+        let repeating =
+            |round: &RoundReport, command: &str| format!("kafka-lab {} -- {command}", masked(&repeat(round)));
+        // No pattern finds every secret among a program's arguments, and a file travels further than a terminal's output.
+        let program = masked(&self.command[..1]) + if self.command.len() > 1 { " ..." } else { "" };
+        let public = Report { command: program, options: masked(&self.options), ..report.clone() };
 
         let json = || serde_json::to_string(&public).expect("plain data");
         let written = self.report_file.as_ref().map(|file| file.write(&json())).transpose();
-        let xml = || junit::document(&public, |round| masked(&words(round)));
+        let xml = || junit::document(&public, |round| repeating(round, &public.command));
         let junit = self.junit_file.as_ref().map(|file| file.write(&xml())).transpose();
 
         if self.args.json {
@@ -191,7 +194,9 @@ impl<'a> Grading<'a> {
         } else {
             for round in &report.rounds {
                 let shows_notes = report.challenge == "chaos" && report.rounds.len() == 1;
-                explanation(round, shows_notes, &shell_text(&words(round))).iter().for_each(|line| print::line(line));
+                explanation(round, shows_notes, &repeating(round, &masked(self.command)))
+                    .iter()
+                    .for_each(|line| print::line(line));
             }
             if report.rounds.len() > 1 {
                 omissions(&report).into_iter().for_each(print::line);

@@ -315,7 +315,8 @@ fn a_report_holds_no_password_and_replaces_only_a_report() {
     let args = ["chaos", "--input", "in", "--check", "true app/hunter1", "--report", "new/a", "--junit", "new/b"];
     for _ in 0..2 {
         let mut command = grade(tmp.path(), &args, "echo denied $DB_PASSWORD pg://app:hunter3@db; exit 1");
-        assert_eq!(command.env("DB_PASSWORD", "hunter2").output().unwrap().status.code(), Some(1));
+        let output = command.env("DB_PASSWORD", "hunter2").output().unwrap();
+        assert!(output.status.code() == Some(1) && !format!("{output:?}").contains("hunter"), "{output:?}");
         for report in ["new/a", "new/b"].map(|file| fs::read_to_string(tmp.path().join(file)).unwrap()) {
             assert!(report.contains("denied *** pg://app:***@db") && !report.contains("hunter"), "{report}");
         }
@@ -388,4 +389,17 @@ fn a_misread_record_is_explained_by_its_schema() {
     {
         assert!(printed.contains(part), "{part:?} is not in:\n{printed}");
     }
+}
+
+#[test]
+fn a_job_that_exits_runs_again_until_it_has_had_every_fault() {
+    let tmp = tempfile::tempdir().unwrap();
+    let args = ["chaos", "--topic", "clicks:1", "--json"];
+    let output = grade(tmp.path(), &args, r#"seq 10 | "$LAB" produce clicks"#).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let faults = report["rounds"].as_array().unwrap().iter().flat_map(|round| round["faults"].as_array().unwrap());
+    let fired = std::collections::BTreeSet::from_iter(faults.filter_map(|fault| fault["name"].as_str()));
+    assert_eq!(Vec::from_iter(fired), ["delay", "leader-crash", "lost-response", "retriable-error"]);
 }

@@ -85,6 +85,7 @@ impl State {
             output_at_violation: moment.map(|at_ms| self.programs.printed.around(at_ms)).unwrap_or_default(),
             faults: std::mem::take(&mut self.faults),
             shrunk: None,
+            remainder: self.remainder.take(),
         });
     }
 

@@ -33,7 +33,7 @@ mod violation;
 
 use lab_common::{id::NodeId, sorted::SortedMap};
 
-pub use self::chaos::{Chaos, ChaosFault, Field, Identity, Schedule, Serializer, Sink};
+pub use self::chaos::{Chaos, ChaosFault, Field, Identity, Remainder, Schedule, Serializer, Sink};
 use self::{
     state::State,
     tasks::{Lab, Tasks},

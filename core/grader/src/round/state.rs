@@ -115,6 +115,7 @@ pub(super) struct State {
     pub notes: Vec<String>,
     /// Why the round's fault did not fire.
     pub unfired: Option<String>,
+    pub remainder: Option<super::Remainder>,
     /// A sentence on any other reason why the round cannot pass, even without a violation.
     pub doubt: Option<String>,
     /// A sentence on what a pass shows, if that is not that every record arrived.
@@ -156,6 +157,7 @@ impl State {
             violations: Vec::new(),
             notes: Vec::new(),
             unfired: None,
+            remainder: None,
             doubt: None,
             proof: None,
             faults: Vec::new(),

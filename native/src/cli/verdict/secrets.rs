@@ -1,20 +1,16 @@
-//! Keeps passwords out of reports, which CI systems publish.
+//! Keeps passwords out of the output and the reports, which CI systems publish.
 
 use std::{cmp::Reverse, ffi::OsString};
 
+use lab_common::secrets::{self, NAME};
 use lab_grader::report::RoundReport;
-use regex_lite::{Captures, Regex};
+use regex_lite::Regex;
 
 const MASK: &str = "***";
-/// The end of the name of a variable, option or setting that holds a secret.
-const NAME: &str =
-    "(?:password|passwd|passphrase|[_.-]pass|_pwd|secret|token|(?:api|access|secret)[_.-]?key|user[_.-]info)";
 /// A shorter secret is masked only where it is assigned, because other text contains it by chance.
 const MIN_LENGTH: usize = 4;
 
 pub(super) struct Secrets {
-    /// Each matches what announces a secret, and then the secret.
-    patterns: [Regex; 5],
     /// The secrets in the command line and in the environment, longest first.
     known: Vec<String>,
 }
@@ -27,41 +23,34 @@ impl Secrets {
     }
 
     fn new(words: &[String]) -> Self {
-        let regex = |pattern: String| Regex::new(&pattern).expect("a fixed pattern");
-        let value = r#"('[^']*'|"[^"]*"|[^\s'"]+)"#;
-        let patterns = [
-            format!(r#"(?i)((?:{NAME}|;pwd)(?: ?= ?|["']: ?)){value}"#),
-            format!(r"(?i)(--[\w.-]*{NAME} +|authorization: \w+ ){value}"),
-            format!(r#"((?:mysql|mariadb)\b[^|;]*? -p|redis-cli\b[^|;]*? -a |(?:mongosh|cqlsh|sqlcmd)\b[^|;]*? -[pP] ){value}"#),
-            format!(r#"((?: -u| --user) ["']?[^\s:]+:){value}"#),
-            r"(://[^\s:/]*:)(\S+)(@)".into(),
-        ].map(regex);
-
         let line = words.join(" ");
-        let found = patterns.iter().flat_map(|pattern| pattern.captures_iter(&line));
-        let mut known = Vec::from_iter(found.map(|found| found[2].trim_matches(['"', '\'']).to_owned()));
+        let mut known = Vec::from_iter(secrets::find(&line).into_iter().map(|place| line[place].to_owned()));
         // A whole word needs no quotes around its spaces.
-        let whole = regex(format!(r"(?i)\x00(?:[\w.-]*{NAME}=|--[\w.-]*{NAME}\x00)([^\x00]+)"));
+        let whole = regex(&format!(r"(?i)\x00(?:[\w.-]*{NAME}=|--[\w.-]*{NAME}\x00)([^\x00]+)"));
         known.extend(whole.captures_iter(&words.join("\0")).map(|found| found[1].to_owned()));
 
         known.retain(|secret| secret.len() >= MIN_LENGTH);
         known.sort_by_key(|secret| Reverse(secret.len()));
-        Self { patterns, known }
+        Self { known }
     }
 
     fn hide(&self, text: &str) -> String {
         let text = self.known.iter().fold(text.to_owned(), |text, secret| text.replace(secret, MASK));
-        let mask = |found: &Captures<'_>| format!("{}{MASK}{}", &found[1], found.get(3).map_or("", |it| it.as_str()));
-        self.patterns.iter().fold(text, |text, pattern| pattern.replace_all(&text, mask).into())
+        secrets::replace(&text, |_| MASK.into())
     }
 
     /// Returns a command line without its secrets. Database clients take a password in too many ways to find them all,
-    /// so the command of `--check` is left out whole.
+    /// so the command of `--check` is left out whole. So is a long value of a variable, whatever its name.
     pub(super) fn hide_in_words(&self, words: &[OsString]) -> Vec<OsString> {
+        let long_variable = regex(r#"(?:^|(\s))([A-Z][A-Z0-9_]*=)(?:'[^']{8,}'|"[^"$]{8,}"|[^\s'"$]{8,})"#);
         let hide = |(index, word): (usize, &OsString)| match word.to_string_lossy() {
             _ if index > 0 && words[index - 1] == "--check" => MASK.into(),
             text if text.starts_with("--check=") => format!("--check={MASK}").into(),
-            text => self.hide(&text).into(),
+            text => match long_variable.replace_all(&self.hide(&text), format!("${{1}}${{2}}{MASK}")) {
+                // The word itself may not be UTF-8.
+                hidden if hidden == text => word.clone(),
+                hidden => hidden.into_owned().into(),
+            },
         };
         words.iter().enumerate().map(hide).collect()
     }
@@ -74,6 +63,10 @@ impl Secrets {
             *text = self.hide(text);
         }
     }
+}
+
+fn regex(pattern: &str) -> Regex {
+    Regex::new(pattern).expect("a fixed pattern")
 }
 
 #[cfg(test)]

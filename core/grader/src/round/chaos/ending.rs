@@ -2,7 +2,7 @@
 //!
 //! A pass needs evidence. Without a violation, a run is still inconclusive, with exit status 3, if:
 //!
-//! - a fault that `--fault` or `--sequence` names did not fire, or without these options, none did;
+//! - a fault that an option names or that applies to the program did not fire, and another run would not help;
 //! - no record was judged, or no output matched an input;
 //! - every input was dead-lettered, unless that topic is the only `--output`;
 //! - without `--require`, a sink other than that of the dead letters stayed empty, or two sinks share an input;

@@ -20,7 +20,7 @@ pub(super) use self::traffic::Traffic;
 pub use self::{
     faults::ChaosFault,
     ids::{Field, Identity, Serializer},
-    schedule::Schedule,
+    schedule::{Remainder, Schedule},
     sinks::Sink,
 };
 use super::{
@@ -69,6 +69,8 @@ pub struct Chaos {
     /// The number of copies of the program that run at the same time.
     pub instances: u32,
     pub schedule: Schedule,
+    /// The part of the schedule that earlier runs have left, if there were any.
+    pub remainder: Option<Remainder>,
 }
 
 impl Chaos {

@@ -1,5 +1,6 @@
 //! When the faults of `chaos` fire. The seed alone fixes their order: each waits for its own trigger, and is left out
-//! if the program does not send that. The notes name every fault that was left out, with the reason.
+//! if the program never sends that. The notes name every fault that was left out, with the reason. One that applies but
+//! did not fire, as when the program exits first, is part of the [`Remainder`] for another run.
 
 use lab_common::{random, text::tenths};
 use lab_protocol::wire::api::ApiKey;
@@ -41,6 +42,14 @@ pub enum Schedule {
     Sequence(Vec<ChaosFault>),
 }
 
+/// What a run has left for another run of the program.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Remainder {
+    pub faults: Vec<ChaosFault>,
+    /// The triggers that the program has never sent. Waiting for them again would outlast a short program.
+    absent: Vec<Trigger>,
+}
+
 /// Whether the program sends a trigger.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Outlook {
@@ -73,6 +82,8 @@ struct Injector<'a> {
     missed: Vec<Trigger>,
     /// Why a fault was left out, each time that it had its turn and did not fire.
     left_out: Vec<(ChaosFault, String)>,
+    /// The faults that the program need not survive.
+    exempt: Vec<ChaosFault>,
     /// The time that the program took to recover from each fault.
     recoveries: Vec<(u64, &'static str)>,
     /// When the duration ends. The time that the program takes to start does not count.
@@ -97,8 +108,9 @@ impl<'a> Injector<'a> {
             lab,
             chaos,
             at_work_since: None,
-            missed: Vec::new(),
+            missed: chaos.absent_triggers(),
             left_out: Vec::new(),
+            exempt: Vec::new(),
             recoveries: Vec::new(),
             end: lab.now() + chaos.duration_ms,
             has_stalled: false,
@@ -136,13 +148,14 @@ impl<'a> Injector<'a> {
                 }
                 if let Some(why) = self.exemption(fault) {
                     self.left_out.push((fault, why));
+                    self.exempt.push(fault);
                 } else if self.fire(fault, deadline).await? {
                     self.lab.until(pause_ms, |state| state.is_pointless()).await;
                 }
             }
             if self.lab.state().faults.len() == fired_before {
                 // The program may begin to send a trigger later.
-                self.missed.clear();
+                self.missed = self.chaos.absent_triggers();
                 let rest_ms = self.end.saturating_sub(self.lab.now());
                 self.lab.until(rest_ms.min(AT_WORK_MS), |state| state.is_pointless()).await;
             }
@@ -153,6 +166,7 @@ impl<'a> Injector<'a> {
 
     fn is_selected(&self, fault: ChaosFault, is_first_cycle: bool) -> bool {
         match &self.chaos.schedule {
+            _ if !self.chaos.remains(fault) => false,
             Schedule::Only(faults) | Schedule::Sequence(faults) => faults.contains(&fault),
             Schedule::All if fault.lacks(self.chaos).is_some() => false,
             Schedule::All if fault == ChaosFault::NewPartitions => is_first_cycle,
@@ -225,7 +239,7 @@ impl<'a> Injector<'a> {
     fn unfired(&self) -> Vec<(ChaosFault, String)> {
         let fired: Vec<String> = self.lab.state().faults.iter().map(|fault| fault.name.clone()).collect();
         let is_unfired = |fault: &ChaosFault| !fired.iter().any(|name| name == fault.name());
-        let all = ChaosFault::ALL.iter().copied();
+        let all = ChaosFault::ALL.iter().copied().filter(|fault| self.chaos.remains(*fault));
         let faults: Vec<ChaosFault> = match &self.chaos.schedule {
             Schedule::Sequence(faults) => faults[fired.len()..].to_vec(),
             Schedule::Only(named) => all.filter(|fault| named.contains(fault)).filter(is_unfired).collect(),
@@ -339,10 +353,38 @@ impl<'a> Injector<'a> {
         lab.until(HOLD_MS, |state| state.is_pointless() || records.iter().all(|it| state.is_finished(*it))).await;
     }
 
+    /// Returns those of the `unfired` faults that apply to the program, since it has sent one of their triggers.
+    fn remainder(&mut self, state: &mut State, unfired: &[(ChaosFault, String)]) -> Option<Remainder> {
+        let mut remainder = Remainder { faults: Vec::new(), absent: Vec::new() };
+        for &(fault, _) in unfired {
+            let mut applies = false;
+            for &trigger in fault.triggers() {
+                match self.outlook(state, trigger) {
+                    Outlook::Seen => applies = true,
+                    _ if remainder.absent.contains(&trigger) => {}
+                    Outlook::Never | Outlook::Perhaps => remainder.absent.push(trigger),
+                }
+            }
+            if applies && fault.lacks(self.chaos).is_none() && !self.exempt.contains(&fault) {
+                remainder.faults.push(fault);
+            }
+        }
+        let is_exact = matches!(self.chaos.schedule, Schedule::Sequence(_));
+        (!is_exact && !remainder.faults.is_empty()).then_some(remainder)
+    }
+
     /// Notes what fired and what did not, and makes the run inconclusive if that was too little.
-    fn report(&self) {
-        let unfired = self.unfired();
-        let mut state = self.lab.state();
+    fn report(&mut self) {
+        let mut unfired = self.unfired();
+        let lab = self.lab;
+        let mut state = lab.state();
+        let remainder = self.remainder(&mut state, &unfired);
+        // A run that fires nothing may still show which triggers are not worth waiting for, but only once.
+        let has_advanced = !state.faults.is_empty() || self.chaos.remainder.is_none();
+        if let Some(remainder) = remainder.as_ref().filter(|_| has_advanced && !self.has_stalled) {
+            unfired.retain(|(fault, _)| !remainder.faults.contains(fault));
+            state.remainder = Some(remainder.clone());
+        }
         let fired: Vec<String> = state.faults.iter().map(|fault| fault.name.clone()).collect();
         let runs = state.programs.runs.iter().filter(|run| !run.is_killed && !run.is_stopping);
         let exits = runs.filter(|run| run.exit.is_some_and(|it| it != Exit::Status(0))).count();
@@ -352,6 +394,10 @@ impl<'a> Injector<'a> {
         let list = if fired.is_empty() { String::new() } else { format!(": {}", fired.join(", ")) };
         state.notes.push(format!("{} fired{list}.", count(fired.len(), "fault")));
         state.notes.extend(not_injected(&unfired));
+        if let Some(Remainder { faults, .. }) = &state.remainder {
+            let names = Vec::from_iter(faults.iter().map(|fault| fault.name())).join(", ");
+            state.notes.push(format!("Left for another run of the program: {names}."));
+        }
         if let Some((ms, name)) = self.recoveries.iter().max() {
             let seen = count(self.recoveries.len(), "fault");
             let time = tenths(*ms);
@@ -363,10 +409,26 @@ impl<'a> Injector<'a> {
             Schedule::Sequence(_) | Schedule::Only(_) => {
                 unfired.first().map(|(fault, why)| format!("{why} ({})", fault.name()))
             }
-            Schedule::All if fired.is_empty() => Some("the program neither produced nor committed an offset".into()),
             Schedule::All if self.has_stalled => Some("the program stopped working for a while".into()),
+            Schedule::All if state.remainder.is_some() => None,
+            Schedule::All if let Some(missing) = remainder.or(self.chaos.remainder.clone()) => {
+                let first = unfired.iter().find(|(fault, _)| missing.faults.contains(fault));
+                first.map(|(fault, why)| format!("{why} ({})", fault.name()))
+            }
+            Schedule::All if fired.is_empty() => Some("the program neither produced nor committed an offset".into()),
             Schedule::All => None,
         };
+    }
+}
+
+impl Chaos {
+    /// Whether no earlier run has dealt with `fault`.
+    fn remains(&self, fault: ChaosFault) -> bool {
+        self.remainder.as_ref().is_none_or(|it| it.faults.contains(&fault))
+    }
+
+    fn absent_triggers(&self) -> Vec<Trigger> {
+        self.remainder.as_ref().map(|it| it.absent.clone()).unwrap_or_default()
     }
 }
 
