@@ -4,6 +4,8 @@
 //! same-origin page can read. The server sends [`ServerMessage::Hello`] once, then the changed sections of the view
 //! ([`Update`]) several times a second, and events as they occur. Each [`ClientMessage`] gets exactly one
 //! [`ServerMessage::Done`] or [`ServerMessage::Frame`] with the same id.
+//!
+//! With `&lesson=NAME`, the socket is for a new cluster with that lesson's topics and clients, which ends with the socket.
 
 mod clients;
 mod sections;
@@ -44,6 +46,8 @@ pub enum ServerMessage {
         /// place of the feature's control.
         cannot: Vec<UnsupportedFeature>,
     },
+    /// The last message, if a lesson's cluster did not start or has been removed.
+    Failed { why: String },
     /// The cluster's new `bootstrap.servers` value, after a broker was added or removed.
     Bootstrap { bootstrap: String },
     /// The changes to the cluster view since the previous update. Times are from the clock of the supervisor process,
@@ -88,10 +92,6 @@ pub enum LiveRequest {
     Frame {
         frame: EventId,
     },
-    /// Asks the server to set up the named lesson's topics and clients on the running cluster.
-    Lesson {
-        lesson: String,
-    },
     Act(Action),
 }
 
@@ -106,7 +106,6 @@ mod tests {
         for (text, ask) in [
             (r#"{"id":7,"action":"kill","node":1}"#, LiveRequest::Act(Action::Kill { node: NodeId(1) })),
             (r#"{"id":7,"frame":41}"#, LiveRequest::Frame { frame: EventId(41) }),
-            (r#"{"id":7,"lesson":"isr"}"#, LiveRequest::Lesson { lesson: "isr".into() }),
         ] {
             let message = ClientMessage { id: 7, ask };
             assert_eq!(serde_json::from_str::<ClientMessage>(text).unwrap(), message);

@@ -5,6 +5,7 @@ pub mod disk;
 pub(crate) mod driver;
 pub mod failure;
 pub(crate) mod http;
+pub(crate) mod http_login;
 pub(crate) mod java_options;
 pub(crate) mod listen;
 pub(crate) mod oauth;

@@ -113,6 +113,8 @@ pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
         command.envs(["KAFKA_BOOTSTRAP_SERVERS", DEV_BOOTSTRAP].map(|name| (name, cluster.bootstrap_servers())));
         command.env("KAFKA_LAB_API", api).env("KAFKA_LAB_TOKEN", token);
         command.envs(registry.as_ref().map(|registry| (schemas::SHARED_URL, registry.url())));
+        let login = registry.as_ref().and_then(|registry| registry.login.as_ref());
+        command.envs(login.map(|login| (schemas::SHARED_USER_INFO, login.user_info())));
         for name in schemas::OWN_VARIABLES {
             command.env_remove(name);
         }

@@ -102,6 +102,7 @@ fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Out
     voters.map_err(|failure| failure.next("Run kafka-lab format with that option first."))?;
     node::check_ports(config)?;
     if let Some(port) = options.metrics_port {
+        endpoint::metrics_login(config)?;
         endpoint::bind_metrics(options.metrics_host.as_deref(), port)?;
     }
 

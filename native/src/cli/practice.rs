@@ -181,6 +181,11 @@ fn execute(dir: &Path, command: &[OsString], broker: Option<i32>) -> Outcome {
     for name in schemas::OWN_VARIABLES.into_iter().chain([schemas::SHARED_URL]) {
         process.env_remove(name);
     }
+    if status.schema_registry.is_some()
+        && let Ok(login) = credentials::Service::Registry.login(&credentials::admin_config(dir))
+    {
+        process.env(schemas::SHARED_USER_INFO, login.user_info());
+    }
     process.envs(status.schema_registry.map(|url| (schemas::SHARED_URL, url)));
     // Without LOG_DIR, Kafka's scripts write their logs into the distribution.
     let error = process.env(DEV_DIR, dir).env("LOG_DIR", dir.join("logs")).exec();

@@ -3,14 +3,18 @@
 use std::future::pending;
 
 use clap::Args;
+use lab_protocol::security::SecurityProtocol;
 use tokio::{runtime::Builder, select, task::spawn_blocking};
 use tracing::warn;
 
-use super::{Bootstrap, signals::Signals, up::print_flushed};
+use super::{Bootstrap, schemas::OWN_USER_INFO, signals::Signals, up::print_flushed};
 use crate::{
-    base::failure::{Failure, Outcome, While},
+    base::{
+        failure::{Failure, Outcome, While},
+        http_login::HttpLogin,
+    },
     client::admin::Target,
-    cluster::supervisor::Handle,
+    cluster::supervisor::{Handle, credentials::Service},
     registry::{self, Listener, Registry},
 };
 
@@ -63,22 +67,24 @@ impl RegistryOptions {
 }
 
 fn bind(address: &str, hosts: &[String], option: &str) -> Outcome<Listener> {
-    let listener = Listener::bind(address, hosts.to_vec())
-        .map_err(|failure| failure.next(format!("Choose another address for the Schema Registry with {option}.")))?;
-    if !listener.address().ip().is_loopback() {
-        warn!(
-            "the Schema Registry has no authentication: any client that reaches {} can change it",
-            listener.address()
-        );
+    Listener::bind(address, hosts.to_vec())
+        .map_err(|failure| failure.next(format!("Choose another address for the Schema Registry with {option}.")))
+}
+
+fn warn_if_open(listener: &Listener, login: Option<&HttpLogin>) {
+    let address = listener.address();
+    if login.is_none() && !address.ip().is_loopback() {
+        warn!("the Schema Registry has no authentication: any client that reaches {address} can change it");
     }
-    Ok(listener)
 }
 
 /// Starts the registry of a local cluster that is ready, if there is a `listener`, and prints its URL.
 pub(super) async fn start(listener: Option<Listener>, cluster: &Handle) -> Outcome<Option<Registry>> {
     let Some(listener) = listener else { return Ok(None) };
     let handle = cluster.clone();
-    let registry = blocking(move || listener.start(move || handle.target())).await?;
+    let login = cluster.security.login(Service::Registry)?;
+    warn_if_open(&listener, login.as_ref());
+    let registry = blocking(move || listener.start(login, move || handle.target())).await?;
     cluster.set_schema_registry(registry.url()).await;
     print_flushed(&format!("schema registry {}", registry.url()));
     Ok(Some(registry))
@@ -102,6 +108,8 @@ pub(super) async fn serve(listener: Option<Listener>, mut cluster: Handle, on_re
 pub(super) fn run(args: &SchemaRegistryArgs) -> Outcome {
     let listener = bind(&args.http, &args.schema_registry_host, "--http")?;
     let (target, bootstrap) = (args.bootstrap.target()?, args.bootstrap.clone());
+    let login = required_login(&bootstrap, &target)?;
+    warn_if_open(&listener, login.as_ref());
     let start = move || {
         let addresses = target.bootstrap.clone();
         // Reading the client's file again lets a new password or certificate take effect.
@@ -109,7 +117,7 @@ pub(super) fn run(args: &SchemaRegistryArgs) -> Outcome {
             let security = bootstrap.security().map_err(|failure| failure.to_string())?;
             Ok(Target { bootstrap: addresses.clone(), security })
         };
-        listener.start(connect).inspect(|_| registry::check_transactions(target))
+        listener.start(login, connect).inspect(|_| registry::check_transactions(target))
     };
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     let result = runtime.block_on(async {
@@ -124,6 +132,16 @@ pub(super) fn run(args: &SchemaRegistryArgs) -> Outcome {
     });
     runtime.shutdown_background();
     result
+}
+
+/// Returns the login of a registry that runs by itself. Without one, it would lend its own credentials to anyone.
+fn required_login(bootstrap: &Bootstrap, target: &Target) -> Outcome<Option<HttpLogin>> {
+    let login = HttpLogin::of_variable(OWN_USER_INFO)?.or(super::schemas::generated_login(bootstrap)?);
+    if login.is_none() && target.security.client().protocol != SecurityProtocol::Plaintext {
+        return Err(Failure::usage("the registry of a secured cluster needs a login of its own")
+            .next(format!("Set {OWN_USER_INFO} to the USER:PASSWORD that its clients must send.")));
+    }
+    Ok(login)
 }
 
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Outcome<T> + Send + 'static) -> Outcome<T> {

@@ -15,19 +15,23 @@ use lab_formats::Format;
 use self::files::NewSchemas;
 use super::{Bootstrap, DEV_BOOTSTRAP, formats::FormatArgs, print, selection::is_selected_by_environment};
 use crate::{
-    base::failure::{Failure, Outcome, While},
+    base::{
+        failure::{Failure, Outcome, While},
+        http_login::HttpLogin,
+    },
     client::records::Encoder,
+    cluster::supervisor::credentials::Service,
     registry::client::Client,
 };
 
 /// The variables of the lab's own commands.
 const OWN_URL: &str = "KAFKA_LAB_SCHEMA_REGISTRY_URL";
-const OWN_USER_INFO: &str = "KAFKA_LAB_SCHEMA_REGISTRY_USER_INFO";
+pub(super) const OWN_USER_INFO: &str = "KAFKA_LAB_SCHEMA_REGISTRY_USER_INFO";
 /// The variables that `dev` and `practice run` remove, because inherited values belong to another cluster.
 pub(super) const OWN_VARIABLES: [&str; 2] = [OWN_URL, OWN_USER_INFO];
 /// The variables of other programs, which may lead to a production registry. `dev` and `practice run` set the first.
 pub(super) const SHARED_URL: &str = "SCHEMA_REGISTRY_URL";
-const SHARED_USER_INFO: &str = "SCHEMA_REGISTRY_USER_INFO";
+pub(super) const SHARED_USER_INFO: &str = "SCHEMA_REGISTRY_USER_INFO";
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct RegistryArgs {
@@ -63,7 +67,11 @@ impl RegistryArgs {
         let local_url = local.as_ref().and_then(|file| file.schema_registry.as_ref());
         let client = match (&self.schema_registry_url, local_url, variable(OWN_URL)) {
             (Some(url), ..) if Some(url) != local_url => Self::client_at(url)?,
-            (Some(url), ..) | (None, Some(url), _) => Client::new(url, None)?,
+            (Some(url), ..) | (None, Some(url), _) => {
+                let login = generated_login(bootstrap)?.map(|login| login.user_info().to_owned());
+                let is_secured = local.as_ref().is_some_and(|file| file.secure);
+                Client::new(url, login.or_else(|| user_info_for(url).filter(|_| is_secured)).as_deref())?
+            }
             (None, None, Some(url)) => {
                 let client = Client::new(&url, variable(OWN_USER_INFO).as_deref());
                 announced(client.map_err(|failure| failure.next(format!("Correct {OWN_URL}.")))?, OWN_URL)
@@ -79,6 +87,12 @@ impl RegistryArgs {
         };
         Ok(Some(Arc::new(client)))
     }
+}
+
+/// Returns the registry's login, if the command uses a client file that a secured cluster has generated.
+pub(super) fn generated_login(bootstrap: &Bootstrap) -> Outcome<Option<HttpLogin>> {
+    let file = bootstrap.client_config()?.filter(|file| Service::Registry.password_file(file).exists());
+    file.map(|file| Service::Registry.login(&file)).transpose()
 }
 
 /// Returns the failure of a command for which `what` needs a registry, but that has none.

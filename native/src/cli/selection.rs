@@ -10,8 +10,7 @@ use super::{faults, habits, print};
 use crate::{
     base::failure::{Failure, Outcome},
     client::admin::{Security, Target, endpoints, property_in},
-    cluster::supervisor::{layout, practice},
-    testing,
+    cluster::supervisor::{layout, practice, scratch},
 };
 
 /// The environment variable through which `kafka-lab dev` passes its cluster's bootstrap address to other `kafka-lab`
@@ -159,7 +158,7 @@ impl Bootstrap {
         let parse = |list: &str| endpoints(list).unwrap_or_default().iter().map(comparable).collect::<Vec<_>>();
         let selected = parse(&self.address().ok()?);
         let named = [self.dir.clone(), dir_from_environment(), Some(layout::default_dir())].into_iter().flatten();
-        let dirs = named.chain(practice::dirs()).chain(testing::own_directories());
+        let dirs = named.chain(practice::dirs()).chain(scratch::own_directories());
         let is_selected = |dir: &PathBuf| {
             layout::bootstrap_of(dir).is_some_and(|brokers| parse(&brokers).iter().any(|it| selected.contains(it)))
         };

@@ -189,6 +189,9 @@ impl UpArgs {
 
         node::check_ports(config)?;
         let Some(first) = self.metrics_port else { return Ok(()) };
+        if !spec.secure {
+            endpoint::metrics_login(config)?;
+        }
         endpoint::bind_metrics(self.metrics_host.as_deref(), metrics_port(first, config.node.node_id)?).map(drop)
     }
 }

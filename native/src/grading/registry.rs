@@ -41,7 +41,7 @@ pub(super) struct Registry {
 impl Registry {
     pub(super) async fn start(cluster: &TestCluster, tasks: &mut JoinSet<()>) -> Outcome<Self> {
         let handle = cluster.handle().clone();
-        let api = registry::router(move || handle.target(), Vec::new())?;
+        let api = registry::router(move || handle.target(), Vec::new(), None)?;
         let client = Arc::new(Client::new(&listen(api.clone(), tasks).await?, None)?);
         Ok(Self { client, api, has_ids: Arc::default(), is_down: Arc::default() })
     }

@@ -27,6 +27,7 @@ use self::store::Store;
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
+        http_login::HttpLogin,
         listen::{self, Sockets},
     },
     client::admin::Target,
@@ -39,8 +40,9 @@ use crate::{
 pub(crate) fn router(
     connect: impl Fn() -> Result<Target, String> + Send + Sync + 'static,
     hosts: Vec<String>,
+    login: Option<HttpLogin>,
 ) -> Outcome<Router> {
-    Ok(api::router(Store::open(Arc::new(connect))?, hosts))
+    Ok(api::router(Store::open(Arc::new(connect))?, hosts, login))
 }
 
 /// Logs a warning if the cluster would reject the registry's transactions. Blocks for a few seconds in that case.
@@ -88,9 +90,10 @@ impl Listener {
     /// Opens the registry as [`router`] does, and serves it on threads of its own.
     pub(crate) fn start(
         self,
+        login: Option<HttpLogin>,
         connect: impl Fn() -> Result<Target, String> + Send + Sync + 'static,
     ) -> Outcome<Registry> {
-        let app = router(connect, self.hosts)?;
+        let app = router(connect, self.hosts, login.clone())?;
         let runtime = Builder::new_current_thread().enable_all().build().doing(cannot_serve)?;
         let socket = {
             let _entered = runtime.enter();
@@ -108,7 +111,7 @@ impl Listener {
             runtime.shutdown_background();
         };
         thread::Builder::new().name("schema-registry".into()).spawn(serve).doing(cannot_serve)?;
-        Ok(Registry { url: self.url, _stop: stop })
+        Ok(Registry { url: self.url, login, _stop: stop })
     }
 }
 
@@ -120,6 +123,7 @@ fn cannot_serve() -> String {
 #[derive(Debug)]
 pub(crate) struct Registry {
     url: String,
+    pub(crate) login: Option<HttpLogin>,
     _stop: oneshot::Sender<()>,
 }
 

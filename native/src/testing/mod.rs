@@ -12,7 +12,6 @@
 //! Each cluster has free ports and a temporary directory, so tests can run in parallel. No signal handler or panic hook is
 //! installed, and no `kafka-lab` binary is needed. Every method blocks, and may be called from an async test.
 
-mod directory;
 mod ready;
 
 use std::{fmt, path::Path, time::Duration};
@@ -25,8 +24,6 @@ use lab_server::metadata::topic_name;
 
 pub use lab_grader::fault::RequestFault;
 
-use self::directory::Directory;
-pub(crate) use self::directory::own_directories;
 pub use crate::cluster::supervisor::{
     faults::ActiveFault,
     status::{NodeStatus, QuorumStatus, Status},
@@ -40,7 +37,9 @@ use crate::{
     cluster::supervisor::{
         Handle, Message, credentials,
         faults::{FaultChange, ListedFault},
-        layout, status,
+        layout,
+        scratch::Directory,
+        status,
         temporary::{Background, PlannedNode},
     },
     server::node::Ports,

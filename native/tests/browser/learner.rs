@@ -45,6 +45,12 @@ impl<'a> Learner<'a> {
         Self::of(page, lesson(name).expect("a lesson"), width).await
     }
 
+    /// Starts the lesson whose address on real brokers `page` has opened.
+    pub(crate) async fn begin_live(page: &'a Page, name: &str) -> Self {
+        page.press_button("Start the lesson").await;
+        Self::begin(page, name, 1440).await
+    }
+
     pub(crate) async fn of(page: &'a Page, lesson: Lesson, width: u32) -> Self {
         page.until("the title", "document.querySelector('.ls-place h1')?.textContent", |it| it == &*lesson.words.title)
             .await;

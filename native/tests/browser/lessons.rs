@@ -141,7 +141,7 @@ async fn two_tabs_share_their_place() {
 async fn a_live_group_divides_its_partitions() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live&lesson=groups-share-partitions"), 1440, 900).await;
-    let learner = Learner::begin(&page, "groups-share-partitions", 1440).await;
+    let learner = Learner::begin_live(&page, "groups-share-partitions").await;
     let members = async |expected: &str| {
         let names = "(lab.view().nodes.flatMap(n => n.broker?.groups ?? []).find(g => g.id === 'billing' && \
             g.state === 'Stable')?.members ?? []).map(m => m.client_id + m.partitions.length).sort().join(' ')";
@@ -166,7 +166,7 @@ async fn a_live_group_divides_its_partitions() {
 async fn a_live_key_gets_its_partition_with_its_first_record() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live&lesson=keys"), 1440, 900).await;
-    let learner = Learner::begin(&page, "keys", 1440).await;
+    let learner = Learner::begin_live(&page, "keys").await;
     let shows = async |selector: &str, expected: &str| {
         let texts = format!("[...document.querySelectorAll('{selector}')].map(it => it.textContent).join()");
         page.until(expected, &texts, |texts| texts == expected).await;

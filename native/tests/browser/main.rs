@@ -33,6 +33,7 @@ mod hosting;
 mod interview;
 mod kept;
 mod lessons;
+mod live_lessons;
 mod map;
 mod monitoring;
 mod offline;
@@ -52,6 +53,7 @@ mod subject;
 mod topics;
 mod tries;
 mod vary;
+mod work;
 
 /// Whether the browser tests should cover every lesson, window size and theme instead of a fixed few. True if the
 /// environment variable `LAB_FULL` is set, as `cargo xtask test --full` does.

@@ -94,7 +94,7 @@ async fn a_step_is_inspected_replayed_and_resumed() {
 async fn a_live_cluster_elects_a_new_leader_in_the_picture() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live&lesson=kill-the-leader"), 1440, 900).await;
-    let learner = Learner::begin(&page, "kill-the-leader", 1440).await;
+    let learner = Learner::begin_live(&page, "kill-the-leader").await;
     let kill =
         lab_lessons::course::entry("kill-the-leader").and_then(|lesson| lesson.step_index("kill")).expect("a step");
     learner.go_to(kill).await;
@@ -117,9 +117,13 @@ async fn a_live_cluster_elects_a_new_leader_in_the_picture() {
     page.until("the picture's new leader", picture, |text| text.as_str().is_some_and(|it| it.contains("New leader")))
         .await;
     page.until("the new leader", LEADER, |leader| leader.as_i64() > Some(0) && *leader != old).await;
+    let address = page.eval(&format!("lab.view().nodes.find(node => node.id === {old}).address")).await;
+    assert!(
+        std::net::TcpStream::connect(address.as_str().expect("an address")).is_err(),
+        "the real process was killed"
+    );
     let status = cluster.status();
-    let node = status["nodes"].as_array().and_then(|nodes| nodes.iter().find(|node| node["id"] == old));
-    assert_eq!(node.expect("the old leader")["state"], "down", "the real process was killed");
+    assert!(status["nodes"].as_array().expect("nodes").iter().all(|node| node["state"] == "alive"), "{status}");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -102,6 +102,14 @@ impl Server {
         format!("http://{}{path}", self.http)
     }
 
+    /// Runs the command whose arguments are the words of `line` on the cluster of `up`, and returns what it prints.
+    pub(crate) fn command(&self, line: &str) -> String {
+        let dir = self.dir.as_ref().expect("a cluster has a directory").path();
+        let output = Command::new(binary()).args(line.split(' ')).arg("--dir").arg(dir).output().expect("it runs");
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8(output.stdout).expect("text")
+    }
+
     pub(crate) fn status(&self) -> Value {
         let dir = self.dir.as_ref().expect("a cluster has a folder").path();
         let out = Command::new(binary()).args(["status", "--json", "--dir"]).arg(dir).output().expect("status runs");

@@ -161,12 +161,9 @@ fn attach_shows_a_cluster_by_asking() {
     // An attached page can produce, but cannot stop processes that it does not own.
     page.send(r#"{"id":1,"action":"produce","topic":"orders","value":"three"}"#);
     page.send(&format!(r#"{{"id":2,"action":"kill","node":{leader}}}"#));
-    page.send(r#"{"id":3,"lesson":"kill-the-leader"}"#);
     assert_eq!(page.until("the record", |page| page.response(1)), None);
-    for (id, words) in [(2, "does not manage"), (3, "simulator")] {
-        let error = page.until("a refusal", |page| page.response(id)).expect("it is refused");
-        assert!(error.contains(words), "{error}");
-    }
+    let error = page.until("a refusal", |page| page.response(2)).expect("it is refused");
+    assert!(error.contains("does not manage"), "{error}");
     page.until("the third record everywhere", |page| (replicas(page, 3) == 3).then_some(()));
 
     // A group with its member and committed offset.
@@ -206,4 +203,34 @@ fn attach_shows_a_cluster_by_asking() {
     });
     lab::signal(attached.0.id(), "TERM");
     assert!(attached.0.wait().expect("waited once").success());
+}
+
+#[test]
+fn a_lesson_has_a_cluster_of_its_own_which_ends_with_its_page() {
+    let cluster = Cluster::up(&["--brokers", "1", "--controllers", "1"]);
+    cluster.produce("orders", &["tea".into(), "oats".into()]);
+    for group in ["billing", "audit"] {
+        cluster.client(&["consume", "orders", "--group", group, "--count", "1"]);
+    }
+    let state = || {
+        let offsets = cluster.client(&["groups", "export-offsets", "billing", "audit"]);
+        (cluster.client(&["topics", "list"]), cluster.consume("orders"), offsets, cluster.pids())
+    };
+    let before = state();
+
+    let mut page = Page::of_lesson(cluster.http_port(), "where-a-group-begins");
+    page.until("the lesson's group", |page| page.view().groups().iter().any(|it| it.id == "billing").then_some(()));
+    let addresses = Vec::from_iter(page.view().nodes.iter().map(|node| node.address.clone()));
+    page.send(r#"{"id":1,"action":"pause","node":1}"#);
+    assert_eq!(page.until("the pause", |page| page.response(1)), None);
+    assert_eq!(state(), before);
+
+    drop(page);
+    let is_gone = |address: &String| std::net::TcpStream::connect(address).is_err();
+    lab::until("the end of the lesson's nodes", || addresses.iter().all(is_gone).then_some(()));
+    assert_eq!(state(), before);
+
+    let mut page = Page::of_lesson(cluster.http_port(), "incident-disk");
+    page.receive();
+    assert!(matches!(&page.responses[..], [ServerMessage::Failed { why }] if why.contains("simulator")));
 }

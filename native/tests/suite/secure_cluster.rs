@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use kafka_lab::cluster::supervisor::layout::{ClusterSpec, Layout};
 use lab_common::id::EventId;
 use lab_protocol::wire::api::ApiKey;
@@ -354,4 +355,40 @@ fn under_load(cluster: &Cluster, change: impl FnOnce()) -> usize {
     let (written, output) = (writer.join().unwrap(), producer.wait_with_output().unwrap());
     assert!(output.status.success(), "{}", stderr(&output));
     written
+}
+
+/// Returns the response to a GET request with the login of `user`, or without any.
+fn get_as(cluster: &Cluster, user: Option<&str>, port: u16, path: &str) -> String {
+    let login =
+        user.map(|user| format!("{user}:{}", read(cluster.dir.path().join(format!("credentials/{user}.password")))));
+    let header = login.map(|login| format!("Authorization: Basic {}\r\n", BASE64_STANDARD.encode(login)));
+    page::response_with(port, path, &header.unwrap_or_default())
+}
+
+#[test]
+fn every_port_of_a_secured_cluster_needs_a_login() {
+    let [metrics, registry] = [lab::free_ports(), lab::free_ports()];
+    let ports = format!("--metrics-port {metrics} --schema-registry {registry}");
+    let cluster = Cluster::up(&Vec::from_iter(format!("--secure --brokers 1 --controllers 1 {ports}").split(' ')));
+    let schema = cluster.dir.path().join("pay.avsc");
+    fs::write(&schema, r#"{"type":"record","name":"Pay","fields":[{"name":"eur","type":"int"}]}"#).unwrap();
+    cluster.control(&["produce", "payroll", "--value-schema", schema.to_str().unwrap(), "--value", r#"{"eur":5}"#]);
+    assert_eq!(cluster.control(&["consume", "payroll", "--exit", "--decode"]).trim(), r#"{"eur":5}"#);
+
+    for (port, path, user, other) in [
+        (cluster.http_port(), "/metrics", "metrics", "registry"),
+        (metrics, "/metrics", "metrics", "registry"),
+        (registry, "/subjects", "registry", "metrics"),
+    ] {
+        for denied in [None, Some(other)].map(|user| get_as(&cluster, user, port, path)) {
+            assert!(denied.starts_with("HTTP/1.1 401") && !denied.contains("payroll"), "{path}: {denied}");
+        }
+        assert!(get_as(&cluster, Some(user), port, path).contains("payroll"), "{path}");
+        until("health without a login", || get_as(&cluster, None, port, "/healthz").contains(" 200 ").then_some(()));
+    }
+
+    let client_file = cluster.dir.path().join("elsewhere.properties");
+    fs::copy(cluster.dir.path().join("credentials/admin.properties"), &client_file).unwrap();
+    let own = ["schema-registry", "--http", "127.0.0.1:0", "--command-config", client_file.to_str().unwrap()];
+    assert!(stderr(&cluster.try_client(&own)).contains("KAFKA_LAB_SCHEMA_REGISTRY_USER_INFO"));
 }

@@ -36,8 +36,13 @@ fn get(port: u16, path: &str, headers: &str) -> BufReader<TcpStream> {
 
 /// Returns the whole response to a GET request, whatever its status.
 pub(crate) fn response(port: u16, path: &str) -> String {
+    response_with(port, path, "")
+}
+
+/// Like [`response`], with further `headers`, each of which ends with CRLF.
+pub(crate) fn response_with(port: u16, path: &str, headers: &str) -> String {
     let mut text = String::new();
-    get(port, path, "Connection: close\r\n").read_to_string(&mut text).unwrap();
+    get(port, path, &format!("Connection: close\r\n{headers}")).read_to_string(&mut text).unwrap();
     text
 }
 
@@ -51,6 +56,12 @@ impl Page {
     pub(crate) fn open(port: u16) -> Self {
         let session: SessionInfo = serde_json::from_str(&body(port, "/api/session")).unwrap();
         Self::open_with(port, &session.token).expect("the server accepts its own token")
+    }
+
+    /// Opens the WebSocket of a new cluster for `lesson`.
+    pub(crate) fn of_lesson(port: u16, lesson: &str) -> Self {
+        let session: SessionInfo = serde_json::from_str(&body(port, "/api/session")).unwrap();
+        Self::open_with(port, &format!("{}&lesson={lesson}", session.token)).expect("the server accepts its own token")
     }
 
     /// Opens the WebSocket with `token`. Returns `None` if the server rejects it.

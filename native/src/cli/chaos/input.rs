@@ -83,7 +83,7 @@ impl InputArgs {
 
         let cluster = TestCluster::start()?;
         let handle = cluster.handle().clone();
-        let registry = Listener::bind("127.0.0.1:0", Vec::new())?.start(move || handle.target())?;
+        let registry = Listener::bind("127.0.0.1:0", Vec::new())?.start(None, move || handle.target())?;
         let client = Arc::new(Client::new(registry.url(), None)?);
         Ok(SharedRegistry { client, _temporary: Some((registry, cluster)) })
     }

@@ -53,7 +53,7 @@ pub(crate) type Order = (Action, oneshot::Sender<Result<(), String>>);
 /// regularly passes the clients' new events and current state to the `tell` callback.
 ///
 /// Returns a channel for sending actions to the clients, such as producing a record. Dropping the channel stops the
-/// clients, and the consumers leave their groups.
+/// clients.
 pub(crate) fn start(
     scenario: Scenario,
     bootstrap: impl Into<Target>,
@@ -122,14 +122,6 @@ impl LessonClients {
                 _ = tick.tick() => self.make_traffic().await,
             }
             tell(self.take_report());
-        }
-        // Leave the groups cleanly, so that the next lesson need not wait for session timeouts.
-        for member in self.consumers.values_mut().filter(|member| member.runs()) {
-            let _ = member.stop();
-        }
-        while self.consumers.values().any(Member::runs) {
-            tick.tick().await;
-            self.take_report();
         }
     }
 

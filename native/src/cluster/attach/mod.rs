@@ -181,7 +181,6 @@ fn unsupported_features() -> Vec<UnsupportedFeature> {
         cannot("fork", "a real cluster cannot be copied while it runs"),
         cannot("faults", FAULTS),
         cannot("load", "load comes from a Kafka client, such as kafka-producer-perf-test"),
-        cannot("lesson", "a lesson starts clients and stops brokers: take it in the simulator or on `kafka-lab up`"),
         cannot(
             "flight",
             "messages between an external cluster's nodes are not visible; the diagram shows polled state",

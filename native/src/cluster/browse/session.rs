@@ -11,10 +11,12 @@ use lab_browse::{Connection, formats::Formats, records::Schemas};
 use super::{export::Tickets, latest::Indexes, subjects::Subjects};
 use crate::{
     base::failure::{Failure, Outcome},
+    base::http_login::HttpLogin,
     client::{
         admin::{Connections, Target},
         records::{Codec, Decoder},
     },
+    cluster::supervisor::credentials::Service,
     cluster::supervisor::{Handle, SecuritySource},
     registry::client::Client,
 };
@@ -99,7 +101,10 @@ impl Browser {
         let mut registry = lock(&self.0.registry);
         // The registry of `up` starts after the page.
         if registry.is_none() {
-            *registry = self.0.handle.schema_registry().and_then(|url| Client::new(&url, None).ok()).map(Arc::new);
+            *registry = self.0.handle.schema_registry().and_then(|url| {
+                let login = self.0.handle.security.login(Service::Registry).ok()?;
+                Client::new(&url, login.as_ref().map(HttpLogin::user_info)).ok().map(Arc::new)
+            });
         }
         Session { cluster, browser: self.clone(), registry: registry.clone() }
     }

@@ -75,6 +75,10 @@ impl Access {
         format!("page {url}")
     }
 
+    pub(super) fn is_required(&self) -> bool {
+        self.is_required
+    }
+
     pub(super) fn token(&self) -> &str {
         self.token.expose()
     }

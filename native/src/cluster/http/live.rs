@@ -20,25 +20,36 @@ use lab_sim::sim::Scenario;
 use serde::Deserialize;
 use tokio::{
     select,
-    sync::{broadcast::error::RecvError, mpsc},
+    sync::{Semaphore, broadcast::error::RecvError, mpsc},
     time::timeout,
 };
 
 use super::{Server, same_origin};
 use crate::{
+    base::failure::{Failure, Outcome},
     client::terminal::Terminal,
-    cluster::{attach::read_only, supervisor::Handle},
+    cluster::{
+        attach::read_only,
+        lesson::cluster::LessonCluster,
+        supervisor::{Handle, practice::free_ports},
+    },
 };
 
 /// The time limit for sending a WebSocket message. A browser that accepts no data for this long is disconnected.
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
 /// The capacity of the queue of responses that are waiting to be sent to one browser over its WebSocket.
 const ACTIONS: usize = 32;
+/// The most lessons that run at the same time, each on a cluster of its own.
+const MAX_LESSONS: usize = 4;
+/// The time after which a lesson's cluster is removed although its page is still open. Its traffic would fill the disk.
+const LESSON_TIMEOUT: Duration = Duration::from_secs(2 * 3600);
 
 #[derive(Deserialize)]
 pub(super) struct Key {
     #[serde(default)]
     pub(super) token: String,
+    /// The lesson whose own cluster the socket is for.
+    lesson: Option<String>,
 }
 
 pub(super) async fn upgrade(
@@ -53,10 +64,34 @@ pub(super) async fn upgrade(
     if !same_origin(&headers) || !server.access.accepts(&key.token) {
         return (StatusCode::FORBIDDEN, "missing or outdated session token: reload the page\n").into_response();
     }
-    socket.max_message_size(1 << 20).on_upgrade(move |socket| run_socket(socket, cluster))
+    socket.max_message_size(1 << 20).on_upgrade(async move |mut socket| {
+        let Some(lesson) = key.lesson else { return run_socket(&mut socket, cluster).await };
+        if let Err(failure) = run_lesson(&mut socket, &lesson, server.access.is_required()).await {
+            send(&mut socket, &ServerMessage::Failed { why: failure.one_line() }).await;
+        }
+    })
 }
 
-async fn run_socket(mut socket: WebSocket, cluster: Handle) {
+/// Runs the lesson `name` on a cluster that lasts as long as the `socket`.
+async fn run_lesson(socket: &mut WebSocket, name: &str, secure: bool) -> Outcome {
+    static RUNNING: Semaphore = Semaphore::const_new(MAX_LESSONS);
+
+    let lesson = lab_lessons::course::lesson(name).map_err(Failure::new)?;
+    if !lesson.native {
+        return Err(Failure::new("this lesson needs features that only the simulator has"));
+    }
+    let busy = |_| Failure::new(format!("{MAX_LESSONS} lessons are already running")).next("Close one of their pages.");
+    let _running = RUNNING.try_acquire().map_err(busy)?;
+
+    let scenario = Scenario::parse(&lesson.scenario).map_err(Failure::new)?;
+    let port = free_ports(scenario.brokers.len() as u16, scenario.controllers.len() as u16, 1)?;
+    let cluster = LessonCluster::start(scenario, port, secure).await?;
+    timeout(LESSON_TIMEOUT, run_socket(socket, cluster.handle.clone())).await.map_err(|_| {
+        Failure::new("a lesson's cluster is removed after two hours").next("Reload the page to start again.")
+    })
+}
+
+async fn run_socket(socket: &mut WebSocket, cluster: Handle) {
     let _watching = cluster.watch();
     let mut views = cluster.view.clone();
     let mut events = cluster.events.subscribe();
@@ -67,7 +102,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
         bootstrap: bootstrap.borrow_and_update().clone(),
         cannot: cluster.cannot.to_vec(),
     };
-    if !send(&mut socket, &hello).await {
+    if !send(socket, &hello).await {
         return;
     }
     let mut sent = Changes::default();
@@ -83,7 +118,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
                 // Events go before the view that has their effects, or the page would show a record before it travels.
                 if !events.is_empty()
                     && let Some(message) = events_message(events.recv().await)
-                    && !send(&mut socket, &message).await
+                    && !send(socket, &message).await
                 {
                     return;
                 }
@@ -112,7 +147,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
                 Some(Ok(_)) => continue,
             },
         };
-        if !send(&mut socket, &message).await {
+        if !send(socket, &message).await {
             return;
         }
     }
@@ -187,9 +222,6 @@ fn spawn_request(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done
                 let error = cluster.act(action).await.err().map(|why| why.replacen("\n  ", ". ", 1));
                 ServerMessage::Done { id, error }
             }
-            LiveRequest::Lesson { lesson } => {
-                ServerMessage::Done { id, error: start_lesson(&cluster, &lesson).await.err() }
-            }
             LiveRequest::Frame { frame } => match cluster.frame(frame).await {
                 Some(kept) => ServerMessage::Frame { id, frame, hex: kept.hex, len: kept.len },
                 None => {
@@ -199,19 +231,6 @@ fn spawn_request(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done
         };
         let _ = done.send(message).await;
     });
-}
-
-/// Prepares the real cluster for the lesson `name` by setting up its topics and clients. Fails if the lesson or the
-/// cluster does not support this.
-async fn start_lesson(cluster: &Handle, name: &str) -> Result<(), String> {
-    if let Some(cannot) = cluster.cannot.iter().find(|cannot| cannot.what == "lesson") {
-        return Err(cannot.why.clone());
-    }
-    let lesson = lab_lessons::course::lesson(name)?;
-    if !lesson.native {
-        return Err(format!("the lesson {name} needs features that a real cluster lacks: take it in the simulator"));
-    }
-    cluster.lesson(Scenario::parse(&lesson.scenario)?).await
 }
 
 async fn send(socket: &mut WebSocket, message: &ServerMessage) -> bool {

@@ -24,12 +24,13 @@ use lab_runtime::live::SessionInfo;
 use crate::{
     base::{
         failure::{Outcome, While},
+        http_login::{self, credentials},
         listen::Sockets,
         origin::{host, same_origin},
     },
     cluster::{
         browse::{self, Browser},
-        supervisor::Handle,
+        supervisor::{Handle, credentials::Service},
     },
     server::node::{health, metrics},
 };
@@ -130,28 +131,30 @@ async fn check_host(State(server): State<Server>, request: Request, next: Next) 
 /// HTTP middleware that rejects a request unless it has the run's token, and comes from no other site's page.
 async fn check_token(State(server): State<Server>, request: Request, next: Next) -> Response {
     let headers = request.headers();
-    let credentials = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()?.split_once(' '));
-    let is_admitted =
-        |(scheme, token): (&str, &str)| scheme.eq_ignore_ascii_case("Bearer") && server.access.accepts(token);
     if !same_origin(headers) {
         error(StatusCode::FORBIDDEN, "another site's page may not use this cluster")
-    } else if !credentials.is_some_and(is_admitted) {
+    } else if !has_token(&server, headers) {
         error(StatusCode::UNAUTHORIZED, "send the run's token in the header `Authorization: Bearer TOKEN`")
     } else {
         next.run(request).await
     }
 }
 
+fn has_token(server: &Server, headers: &HeaderMap) -> bool {
+    credentials(headers, "Bearer").is_some_and(|token| server.access.accepts(token))
+}
+
 fn error(status: StatusCode, cause: &str) -> Response {
     (status, Json(serde_json::json!({ "error": cause }))).into_response()
 }
 
-async fn cluster_metrics(State(server): State<Server>) -> Response {
-    let metrics = match server.cluster {
-        Some(cluster) => cluster.metrics().await,
-        None => Vec::new(),
-    };
-    metrics::response(&metrics)
+async fn cluster_metrics(State(server): State<Server>, headers: HeaderMap) -> Response {
+    let Some(cluster) = &server.cluster else { return metrics::response(&[]) };
+    let login = cluster.security.login(Service::Metrics);
+    if !login.is_ok_and(|login| login.is_none_or(|it| it.accepts(&headers))) && !has_token(&server, &headers) {
+        return http_login::metrics_denied();
+    }
+    metrics::response(&cluster.metrics().await)
 }
 
 async fn cluster_health(State(server): State<Server>) -> health::Health {

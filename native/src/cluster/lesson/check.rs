@@ -5,7 +5,7 @@
 //! accepted without being checked.
 
 use std::{
-    path::{Path, PathBuf},
+    path::PathBuf,
     thread,
     time::{Duration, Instant},
 };
@@ -20,20 +20,19 @@ use lab_lessons::{
 use lab_runtime::{machine::Time, trace::Event};
 use lab_sim::sim::Scenario;
 use tokio::{
-    join,
     runtime::Builder,
-    sync::{broadcast::error::RecvError, mpsc, oneshot},
+    sync::{broadcast::error::RecvError, mpsc},
     time::sleep,
 };
 
+use super::cluster::LessonCluster;
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
         random::random_u64,
     },
     cluster::supervisor::{
-        Handle, Supervisor,
-        layout::{ClusterSpec, Layout},
+        Handle,
         practice::{PORT_RANGE, free_ports},
     },
 };
@@ -110,41 +109,11 @@ impl Drop for ScratchDir {
 ///
 /// Returns `Err` if the cluster itself failed, and `Ok(Err(reason))` if the script failed or left a goal unmet.
 fn run_on_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16) -> Outcome<Result<(), String>> {
-    let folder = ScratchDir::new(&lesson.name)?;
-    let layout = layout(&folder.0, scenario, port)?;
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
-    let result = runtime.block_on(async {
-        let (supervisor, handle) = Supervisor::new(layout);
-        let (tell_ready, ready) = oneshot::channel();
-        let (end, ended) = oneshot::channel::<()>();
-        let pupil = async {
-            // If no ready signal arrives, the supervisor has failed and reports its own error.
-            let result = match ready.await {
-                Ok(()) => ScriptRunner::take(lesson, scenario, script, handle).await,
-                Err(_) => Ok(()),
-            };
-            drop(end);
-            result
-        };
-        let stop = async {
-            let _ = ended.await;
-        };
-        let (cluster, result) = join!(supervisor.run(stop, || _ = tell_ready.send(())), pupil);
-        cluster.map(|()| result)
-    });
-    runtime.shutdown_background();
-    result
-}
-
-fn layout(dir: &Path, scenario: &Scenario, port: u16) -> Outcome<Layout> {
-    let (brokers, controllers) = (scenario.brokers.len() as u16, scenario.controllers.len() as u16);
-    let config = scenario.presets().into_iter().map(|preset| (preset.key, preset.value)).collect();
-    let layout = Layout::open(
-        dir,
-        &ClusterSpec { brokers, controllers, combined: false, port, config, host: None, bind: None, secure: false },
-    )?;
-    layout.format_nodes()?;
-    Ok(layout)
+    runtime.block_on(async {
+        let cluster = LessonCluster::start(scenario.clone(), port, false).await?;
+        Ok(ScriptRunner::take(lesson, scenario, script, cluster.handle.clone()).await)
+    })
 }
 
 /// Runs one of a lesson's solution scripts against a real cluster, and tracks progress towards the lesson's goals.
@@ -161,7 +130,6 @@ impl<'a> ScriptRunner<'a> {
     async fn take(lesson: &'a Lesson, scenario: &Scenario, script: &Script, handle: Handle) -> Result<(), String> {
         let _watching = handle.watch();
         let events = collect(&handle);
-        handle.lesson(scenario.clone()).await?;
         let began = Instant::now();
         let progress = loop {
             let view = handle.view.borrow().clone();

@@ -2,5 +2,6 @@
 //! `distribution` finds Apache Kafka for the exercises that need it.
 
 pub mod check;
+pub(super) mod cluster;
 pub(crate) mod distribution;
 pub(crate) mod exercise;

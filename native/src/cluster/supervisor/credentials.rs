@@ -25,6 +25,7 @@ use super::{
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
+        http_login::HttpLogin,
         properties,
         random::random_secret,
         text::{Comments, Decoded, decode},
@@ -46,6 +47,36 @@ const CA: &str = "ca.pem";
 const CA_KEY: &str = "ca.key";
 const PASSWORDS: &str = "passwords.properties";
 const KEYSTORE: &str = "keystore.pem";
+
+/// An HTTP server of a secured cluster. Each has a user of its own, so that Prometheus cannot delete schemas.
+#[derive(Clone, Copy)]
+pub(crate) enum Service {
+    Registry,
+    Metrics,
+}
+
+impl Service {
+    fn user(self) -> &'static str {
+        match self {
+            Self::Registry => "registry",
+            Self::Metrics => "metrics",
+        }
+    }
+
+    /// Returns the file with the user's password, which is beside each of the cluster's client files.
+    pub(crate) fn password_file(self, client_file: &Path) -> PathBuf {
+        client_file.with_file_name(format!("{}.password", self.user()))
+    }
+
+    /// Reads the login from the directory of `client_file`.
+    pub(crate) fn login(self, client_file: &Path) -> Outcome<HttpLogin> {
+        let path = self.password_file(client_file);
+        match read_required(&path)?.unchecked().trim() {
+            "" => Err(Failure::new(format!("{} is empty", path.display())).next("Delete it, and restart the cluster.")),
+            password => Ok(HttpLogin::new(self.user(), password)),
+        }
+    }
+}
 
 /// Returns the path of the administrator's client properties, for the secured cluster in `cluster_dir`.
 pub(crate) fn admin_config(cluster_dir: &Path) -> PathBuf {
@@ -126,6 +157,12 @@ impl Credentials {
         let files = fs::read_dir(&self.dir).into_iter().flatten().flatten().map(|entry| entry.path());
         restrict([self.dir.clone()].into_iter().chain(files));
         self.write_client_files()?;
+        for service in [Service::Registry, Service::Metrics] {
+            let path = service.password_file(&admin_config(&layout.dir));
+            if !path.exists() {
+                replace_private_file(&path, random_secret().expose().as_bytes())?;
+            }
+        }
 
         // A missing directory is restored only when its node starts.
         for entry in layout.file.nodes.iter().filter(|entry| !layout.existed || entry.dir.exists()) {

@@ -22,14 +22,16 @@ use tokio::{
 use super::{
     PUBLISH,
     brokers::BrokerChange,
+    credentials::Service,
     faults::{FaultChange, ListedFault},
     layout::Layout,
     status::Status,
 };
 use crate::{
+    base::{failure::Outcome, http_login::HttpLogin},
     client::{
         admin::{Security, Target},
-        workload::{clients, prepare},
+        workload::{clients, topics},
     },
     server::node::{
         channel::{CapturedFrame, NodeMessage},
@@ -56,12 +58,10 @@ pub(crate) enum Message {
     /// Adjusts the count of connected browsers: 1 when one connects, and -1 when one disconnects.
     Watchers(i32),
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
-    /// Stops the clients of the current lesson, and starts the producers and consumers of this scenario instead. With
-    /// `None`, no new clients are started.
-    Lesson(Option<Box<(Scenario, Target)>>),
-    /// A report from a lesson's producers and consumers. The number identifies the lesson that started them, so that
-    /// late reports from an earlier lesson can be ignored.
-    Reported(u64, clients::ClientsReport),
+    /// Starts the producers and consumers of a lesson's scenario.
+    Lesson(Box<(Scenario, Target)>),
+    /// A report from those clients.
+    Reported(clients::ClientsReport),
     /// Stores the URL of the cluster's Schema Registry in `cluster.json`.
     SchemaRegistry(String, oneshot::Sender<()>),
 }
@@ -96,6 +96,14 @@ pub(crate) enum SecuritySource {
 impl SecuritySource {
     pub(super) fn of(layout: &Layout) -> Self {
         layout.file.admin_config(&layout.dir).map_or_else(|| Self::Fixed(Security::default()), Self::File)
+    }
+
+    /// Returns the login that `service` requires, if the cluster is a secured one of the lab's own.
+    pub(crate) fn login(&self, service: Service) -> Outcome<Option<HttpLogin>> {
+        match self {
+            Self::Fixed(_) => Ok(None),
+            Self::File(path) => service.login(path).map(Some),
+        }
     }
 
     /// Returns the cluster at `bootstrap` with these settings. The error is a message to show to the user.
@@ -174,26 +182,24 @@ impl Handle {
         response.await.ok().flatten()
     }
 
-    /// Starts a lesson on this cluster, after stopping the previous lesson's clients. Creates the topics of `scenario`,
-    /// deletes consumer groups left from its earlier runs, and starts its clients.
-    pub(crate) async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
-        let (bootstrap, topics) = (self.target()?, scenario.clone());
+    /// Creates the topics of a lesson's `scenario` on this new cluster, and starts its clients.
+    pub(in crate::cluster) async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
         let gone = || "the cluster is being stopped".to_owned();
         // Brokers that have just started respond slowly to topic requests, which may then time out.
         self.ready.clone().wait_for(|ready| *ready).await.map_err(|_| gone())?;
-        self.messages.send(Message::Lesson(None)).map_err(|_| gone())?;
+        let target = self.target()?;
+        let lesson = Box::new((scenario.clone(), target.clone()));
         let began = Instant::now();
-        let lesson = Box::new((scenario, bootstrap.clone()));
         let make = move || loop {
-            match prepare::create_topics(&bootstrap, &topics) {
+            match topics::create(&target, &scenario) {
                 // Retry, because a starting cluster cannot create topics yet.
                 Err(_) if began.elapsed() < CREATE_TOPICS_TIMEOUT => std::thread::park_timeout(PUBLISH),
-                result => return result.and_then(|()| prepare::delete_groups(&bootstrap, &topics)),
+                result => return result,
             }
         };
         let made = tokio::task::spawn_blocking(make).await;
         made.map_err(|error| error.to_string())?.map_err(|failure| failure.to_string())?;
-        self.messages.send(Message::Lesson(Some(lesson))).map_err(|_| gone())
+        self.messages.send(Message::Lesson(lesson)).map_err(|_| gone())
     }
 
     pub(crate) async fn status(&self) -> Option<Status> {

@@ -24,6 +24,7 @@ mod presets;
 mod process;
 mod replacement;
 mod reports;
+pub(crate) mod scratch;
 pub(crate) mod set_aside;
 mod shutdown;
 mod socket_path;
@@ -118,7 +119,6 @@ pub(crate) struct Supervisor {
     /// The channel for sending actions to the current lesson's producers and consumers, or `None` if no lesson is
     /// running.
     class: Option<mpsc::UnboundedSender<clients::Order>>,
-    classes: u64,
     clients: Vec<ClientView>,
 }
 
@@ -184,7 +184,6 @@ impl Supervisor {
             metrics_port: None,
             metrics_host: None,
             class: None,
-            classes: 0,
             clients: Vec::new(),
         };
         (supervisor, handle)
@@ -292,16 +291,12 @@ impl Supervisor {
                 }
             }
             Message::Lesson(lesson) => {
-                self.classes += 1;
-                let (me, messages) = (self.classes, self.messages.clone());
-                let tell = move |report| drop(messages.send(Message::Reported(me, report)));
-                self.clients.clear();
-                // Dropping the old sender stops the previous lesson's clients.
-                self.class = lesson
-                    .map(|lesson| *lesson)
-                    .map(|(scenario, target)| clients::start(scenario, target, self.clock, tell));
+                let (scenario, target) = *lesson;
+                let messages = self.messages.clone();
+                let tell = move |report| drop(messages.send(Message::Reported(report)));
+                self.class = Some(clients::start(scenario, target, self.clock, tell));
             }
-            Message::Reported(of, report) if of == self.classes => {
+            Message::Reported(report) => {
                 self.clients = report.clients;
                 let before = self.event_count;
                 let happened = (1..).zip(report.happened).map(|(i, (at, node, kind))| {
@@ -313,7 +308,6 @@ impl Supervisor {
                 events.sort_by_key(|event| event.at);
                 self.queue_events(events);
             }
-            Message::Reported(..) => {}
             Message::SchemaRegistry(url, saved) => {
                 self.layout.file.schema_registry = Some(url);
                 self.save();
@@ -390,8 +384,9 @@ impl Supervisor {
     fn launch(&mut self, id: NodeId, table: LinkTable) -> Outcome {
         let origin = self.clock.origin_us();
         let metrics_port = self.metrics_port.map(|port| metrics_port(port, id)).transpose()?;
+        let login = SecuritySource::of(&self.layout).login(credentials::Service::Metrics)?;
         let node = self.nodes.get_mut(&id).expect("known");
-        let metrics = metrics_port.map(|port| (self.metrics_host.as_deref(), port));
+        let metrics = metrics_port.map(|port| process::Metrics { host: self.metrics_host.as_deref(), port, login });
         if self.layout.is_temporary {
             node.embed(self.clock, &self.messages)?;
         } else {

@@ -10,11 +10,13 @@ use tokio::{net::UnixStream, process::Command, sync::mpsc};
 
 use super::{Message, configs, layout::NodeEntry};
 use crate::{
+    base::http_login::HttpLogin,
     base::{
         clock::Clock,
         failure::{Outcome, While},
         properties::ServerConfig,
     },
+    server::node::endpoint::METRICS_LOGIN,
     server::node::{
         Ports,
         channel::{self, Order, Report},
@@ -22,8 +24,12 @@ use crate::{
     },
 };
 
-/// The host and port on which a node serves its own metrics. A host of `None` means 127.0.0.1.
-type Metrics<'a> = (Option<&'a str>, u16);
+/// Where and to whom a node serves its metrics.
+pub(super) struct Metrics<'a> {
+    pub host: Option<&'a str>,
+    pub port: u16,
+    pub login: Option<HttpLogin>,
+}
 
 /// The state of one broker or controller process, as tracked by the supervisor that starts and monitors it.
 #[derive(Debug)]
@@ -101,7 +107,8 @@ impl NodeProcess {
         if record {
             command.arg("--record").arg(self.entry.dir.join("recording"));
         }
-        if let Some((host, port)) = metrics {
+        if let Some(Metrics { host, port, login }) = metrics {
+            command.envs(login.as_ref().map(|login| (METRICS_LOGIN, login.user_info())));
             command.arg("--metrics-port").arg(port.to_string());
             command.args(host.map(|host| format!("--metrics-host={host}")));
         }

@@ -21,6 +21,10 @@ const REAP_TIMEOUT: Duration = Duration::from_millis(9800);
 impl Supervisor {
     pub(super) async fn stop_all(&mut self) {
         let began = Instant::now();
+        // The data of a lesson's cluster is about to be deleted, and the lesson may have left it without a quorum.
+        if self.class.take().is_some() {
+            self.nodes.values_mut().filter(|node| node.runs()).for_each(super::process::NodeProcess::kill);
+        }
         self.ask_to_stop(true);
         self.wait_until(began + BROKER_STOP_TIMEOUT, |node_is_broker| node_is_broker).await;
         self.ask_to_stop(false);

@@ -29,7 +29,10 @@ use super::{
     error::{ApiError, ApiResult, Code},
     store::Store,
 };
-use crate::base::origin::{host, is_own_host, same_origin};
+use crate::base::{
+    http_login::{CHALLENGE, HttpLogin},
+    origin::{host, is_own_host, same_origin},
+};
 
 /// The media types of requests and responses, the preferred one first.
 const MEDIA_TYPES: [&str; 3] =
@@ -42,6 +45,7 @@ const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
 struct Server {
     store: Store,
     hosts: Vec<String>,
+    login: Option<HttpLogin>,
 }
 
 /// The body of a successful response.
@@ -51,8 +55,8 @@ enum Reply {
     Text(String),
 }
 
-pub(super) fn router(store: Store, hosts: Vec<String>) -> Router {
-    Router::new().fallback(respond).with_state(Arc::new(Server { store, hosts }))
+pub(super) fn router(store: Store, hosts: Vec<String>, login: Option<HttpLogin>) -> Router {
+    Router::new().fallback(respond).with_state(Arc::new(Server { store, hosts, login }))
 }
 
 async fn respond(State(server): State<Arc<Server>>, request: Request) -> Response {
@@ -70,7 +74,9 @@ async fn respond(State(server): State<Arc<Server>>, request: Request) -> Respons
     };
     let headers =
         [(header::CONTENT_TYPE, media_type.unwrap_or(MEDIA_TYPES[0])), (header::X_CONTENT_TYPE_OPTIONS, "nosniff")];
-    (StatusCode::from_u16(status).expect("every code has a status"), headers, body).into_response()
+    let status = StatusCode::from_u16(status).expect("every code has a status");
+    let challenge = (status == StatusCode::UNAUTHORIZED).then_some([(header::WWW_AUTHENTICATE, CHALLENGE)]);
+    (status, headers, challenge, body).into_response()
 }
 
 async fn handle(server: Arc<Server>, request: Request) -> ApiResult<Reply> {
@@ -78,6 +84,9 @@ async fn handle(server: Arc<Server>, request: Request) -> ApiResult<Reply> {
     // Probes use any name, and learn nothing.
     if head.uri.path() != "/healthz" {
         check_sender(&head.headers, &server.hosts)?;
+        if server.login.as_ref().is_some_and(|login| !login.accepts(&head.headers)) {
+            return Err(Code::Unauthorized.because("This registry needs a login, because its cluster is secured."));
+        }
     }
     let body = to_bytes(body, MAX_BODY_BYTES).await.map_err(|_| {
         Code::BodyTooLarge.because(format!("The request body is larger than {} MiB.", MAX_BODY_BYTES >> 20))

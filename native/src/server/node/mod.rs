@@ -147,7 +147,9 @@ async fn run_async(
     let clock = options.origin_us.map_or_else(Clock::start, Clock::with_origin);
     let (tell_events, mut events) = mpsc::channel(256);
     // Bind all ports before any state machine starts, so that a port conflict cannot leave a half-started node.
-    let metrics = options.metrics_port.map(|port| endpoint::bind_metrics(options.metrics_host.as_deref(), port));
+    let metrics = options.metrics_port.map(|port| -> Outcome<_> {
+        Ok((endpoint::bind_metrics(options.metrics_host.as_deref(), port)?, endpoint::metrics_login(&config)?))
+    });
     let (metrics, ports) = (metrics.transpose()?, Ports::reserve_as(&mut config, options.supervised)?);
     let mut machines = start(&config, ports, options, clock, &tell_events, locks, |broker| broker)?;
     for machine in &mut machines {
@@ -167,9 +169,9 @@ async fn run_async(
     };
     // Requests from the metrics server. This task holds a sender, so the channel never closes.
     let (ask_report, mut report_requests) = mpsc::channel::<oneshot::Sender<NodeMetrics>>(4);
-    if let Some(sockets) = metrics {
+    if let Some((sockets, login)) = metrics {
         info!("metrics of node {} are at http://{}/metrics", config.node.node_id, sockets.address);
-        tokio::spawn(endpoint::serve_node(sockets, ask_report.clone()));
+        tokio::spawn(endpoint::serve_node(sockets, login, ask_report.clone()));
     }
     let mut node = Supervised::new(machines, writer);
     let mut disk_failure =

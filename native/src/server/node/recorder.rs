@@ -3,6 +3,7 @@
 use std::{
     fs::{self, File},
     io::{self, Write},
+    os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
 };
 
@@ -91,7 +92,8 @@ fn create(path: &Path) -> io::Result<(File, PathBuf)> {
         if incarnation > 1 {
             numbered.push(format!(".{incarnation}"));
         }
-        match File::create_new(&numbered) {
+        // It holds the node's records and settings, wherever it is put.
+        match File::options().write(true).create_new(true).mode(0o600).open(&numbered) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             file => return Ok((file?, numbered.into())),
         }

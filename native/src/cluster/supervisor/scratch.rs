@@ -1,4 +1,4 @@
-//! The temporary directory of a test cluster. A killed process leaves its directory behind, so each new cluster removes
+//! The temporary directory of a test's or a lesson's cluster. A killed process leaves its directory behind, so each new cluster removes
 //! abandoned directories.
 
 use std::{
@@ -17,13 +17,13 @@ const PREFIX: &str = "kafka-lab-dev-";
 /// unlocked file marks the directory as abandoned.
 const LOCK_FILE: &str = "kafka-lab-dev.lock";
 
-pub(super) struct Directory {
+pub(crate) struct Directory {
     dir: TempDir,
     _lock: File,
 }
 
 impl Directory {
-    pub(super) fn create() -> Outcome<Self> {
+    pub(crate) fn create() -> Outcome<Self> {
         let parent = std::env::temp_dir();
         remove_abandoned();
         let create = || -> std::io::Result<Self> {
@@ -42,7 +42,7 @@ impl Directory {
         })
     }
 
-    pub(super) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         self.dir.path()
     }
 }
