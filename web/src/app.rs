@@ -22,6 +22,7 @@ use crate::{
         home::Home,
         interview::InterviewPage,
         keys,
+        live_lesson::{LiveLesson, Stage},
         sandbox::Sandbox,
         shell::{Announcer, Dialogs, Message, OneTab, WordCard},
         site::{DocumentPage, Title},
@@ -85,10 +86,20 @@ fn Opening(props: &ClusterProps) -> Html {
             }
         });
     }
+    let is_started = use_state(|| false);
     if !*is_here {
         return html! { <p style="padding:24px" role="status">{ "Loading the lesson …" }</p> };
     }
+    if let Some(name) = live_lesson(&props.address).filter(|_| !*is_started) {
+        let stage = Stage::Offered(Callback::from(move |_| is_started.set(true)));
+        return html! { <WithoutCluster address={props.address.clone()}><LiveLesson {name} {stage} /></WithoutCluster> };
+    }
     html! { <Cluster address={props.address.clone()} /> }
+}
+
+/// Returns the lesson that `address` opens on real processes, if it does.
+fn live_lesson(address: &str) -> Option<AttrValue> {
+    Some(split_release(address).0.strip_prefix("#live&lesson=")?.to_owned().into())
 }
 
 /// Returns the partition to show in detail when the page opens, which by default is the first one. Outside lessons, a
@@ -167,6 +178,8 @@ fn Cluster(props: &ClusterProps) -> Html {
             <a class="skip" href="#cluster" onclick={Callback::from(skip)}>{ "Skip to the cluster" }</a>
             if is_home {
                 <Home snapshot={snapshot.clone()} />
+            } else if let Some(name) = live_lesson(&props.address).filter(|_| snapshot.awaits_lesson) {
+                <LiveLesson {name} stage={snapshot.live.as_ref().and_then(|live| live.error.clone()).map_or(Stage::Starting, Stage::Failed)} />
             } else if snapshot.interview.is_some() {
                 <InterviewPage snapshot={snapshot.clone()} ui={state.clone()} />
             } else if snapshot.course.is_some() {
@@ -188,6 +201,7 @@ fn subject(snapshot: &Snapshot) -> &str {
     match &snapshot.course {
         Some(course) => &course.title,
         None if snapshot.interview.is_some() => "Interview practice",
+        None if snapshot.awaits_lesson => "Lesson",
         None if snapshot.live.is_some() => "Live cluster",
         None => "Sandbox",
     }
@@ -311,6 +325,8 @@ fn use_cluster(
         let say = Callback::from(move |text: Notification| say.set(Some(text)));
         lab.listen(Callback::from(move |snapshot: Rc<Snapshot>| publish.set(snapshot)), say);
         bridge::install(lab);
+        let lab = lab.clone();
+        move || lab.leave()
     });
     (lab, snapshot)
 }

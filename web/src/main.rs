@@ -17,6 +17,8 @@ fn main() {
         return;
     }
 
+    state::browse::api::take_token_from_address();
+
     let document = web_sys::window().and_then(|window| window.document()).expect("a page has a document");
     let root = document.get_element_by_id("page").expect("index.html has an element for the page");
     let Some(catalog) = state::library::embedded("catalog") else { return root.set_inner_html(NO_CATALOG) };

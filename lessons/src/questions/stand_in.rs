@@ -79,7 +79,6 @@ impl StandIn {
     /// Returns a note for a learner who is using a real cluster. The note says that the quiz question uses a simulated
     /// cluster instead, and how the two clusters differ.
     pub fn explanation(&self, template: &Template) -> String {
-        let Session { scenario, seed, .. } = &self.session;
         let when = if template.at_end { "at the end of the lesson" } else { "at the start of the lesson" };
         let same = if self.differs.is_empty() {
             "The lesson's values are those of your cluster.".to_owned()
@@ -89,8 +88,7 @@ impl StandIn {
             format!("Differences from your cluster: {}.", others.join("; "))
         };
         format!(
-            "A real cluster cannot be forked, so this question uses a simulated cluster: the lesson's scenario {scenario} \
-             with seed {seed}, {when}. {same}"
+            "A real cluster cannot be forked, so this question uses a simulation of the same cluster, {when}. {same}"
         )
     }
 

@@ -6,7 +6,7 @@
 //!   `#course=all` lists every lesson.
 //! - `#lesson=NAME`: A lesson on the simulator. Append `&step=STEP` to open a step, with the earlier ones already
 //!   performed.
-//! - `#live&lesson=NAME`: A lesson on the cluster of `kafka-lab up`.
+//! - `#live&lesson=NAME`: A lesson on real brokers, which the page of `kafka-lab up` starts for it.
 //! - `#challenges`, `#challenge=NAME`: The challenges, or one of them.
 //! - `#report`: The report of `chaos` that you have opened.
 //! - `#interview`, `#question=LESSON/NAME`: Interview practice, or one question.
@@ -262,8 +262,7 @@ pub(crate) fn go(address: &str) {
     let _ = gloo::utils::window().location().set_hash(address);
 }
 
-/// Returns the full address of `file` beside this page, or of the page itself if `file` is empty, with `fragment`. The
-/// query is left out, because it may hold the token of a live cluster.
+/// Returns the full address of `file` beside this page, or of the page itself if `file` is empty, with `fragment`.
 pub(crate) fn absolute(file: &str, fragment: &str) -> String {
     let location = gloo::utils::window().location().href().unwrap_or_default();
     let page = location.split(['?', '#']).next().unwrap_or_default();

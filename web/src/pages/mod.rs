@@ -10,6 +10,7 @@ pub(crate) mod frame;
 pub(crate) mod home;
 pub(crate) mod interview;
 pub(crate) mod keys;
+pub(crate) mod live_lesson;
 pub(crate) mod plain;
 pub(crate) mod sandbox;
 pub(crate) mod shell;

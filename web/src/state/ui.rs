@@ -32,6 +32,7 @@ pub(crate) enum Dialog {
     Settings,
     Fidelity,
     Reset,
+    RestartLesson,
     Share,
     /// The "Do it for real" dialog, which lists the shell commands for the current lesson's hands-on exercise.
     Exercise,

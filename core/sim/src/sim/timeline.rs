@@ -1,6 +1,8 @@
 //! Time travel through keyframes of the world and replay between them. An action in the past forks the timeline, and
 //! both branches are kept.
 
+mod stored;
+
 use std::rc::Rc;
 
 use bytes::Bytes;
@@ -11,6 +13,7 @@ use lab_runtime::{
     view::Action,
 };
 
+pub use self::stored::StoredBranches;
 use super::{
     Scenario, Session, World,
     what_if::{override_in_actions, with_setting},

@@ -184,7 +184,7 @@ fn show_task() {
 }
 
 /// Restarts the current lesson by deleting the learner's saved position in it and reloading the page.
-pub(super) fn restart(lab: &Lab) {
+pub(crate) fn restart(lab: &Lab) {
     lab.remove_position();
     let _ = gloo::utils::window().location().reload();
 }
@@ -235,7 +235,6 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
         }
         () if is_watching => quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration)),
         () if has_outcome => quiet("replay", "Show me", Box::new(Lab::show_me)),
-        () if props.is_summary && course.passed => quiet("replay", "Restart", Box::new(restart)),
         () if is_hinted => quiet("bolt", "Do it for me", Box::new(Lab::solve_step)),
         () if hint.is_some() => quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(step)))),
         () => Html::default(),

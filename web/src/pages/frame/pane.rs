@@ -10,18 +10,14 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::{
-    action::{ActionBar, restart},
-    alert::AlertForm,
-    directed, evidence, incident, navigation,
-    prose::Prose,
-    snippet::snippet,
+    action::ActionBar, alert::AlertForm, directed, evidence, incident, navigation, prose::Prose, snippet::snippet,
     summary::Summary,
 };
 use crate::{
     base::icon::Glyph,
     pages::site::path_place,
     state::{
-        context::{use_click, use_lab},
+        context::{use_choose, use_lab},
         lab::{Lab, OpenLessonView, StepPhase},
         saved::SavedProgress,
         ui::{Dialog, UiAction},
@@ -56,7 +52,8 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     let can_test_out = use_memo((course.name.clone(), course.step), |_| {
         lab.lesson().is_some_and(|lesson| SavedProgress::load().can_test_out(&lesson))
     });
-    let share = use_click(|| UiAction::Dialog(Some(Dialog::Share)));
+    let choose = use_choose();
+    let open = Callback::from(move |dialog| choose.dispatch(UiAction::Dialog(Some(dialog))));
     let is_locked = course.active.as_ref().is_some_and(|active| !active.is_open() && course.step + 1 < course.steps);
     navigation::use_history(course);
     use_effect_with((course.step, is_locked, body.clone()), |(.., body)| {
@@ -77,7 +74,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                 <nav aria-label="Lessons"><a class="ui-quiet" href={back}><Glyph name="left" />{ section }</a><span>{ place(course) }</span></nav>
                 <h1>{ &course.title }</h1>
                 <navigation::Steps step={course.step} {is_summary} />
-                if has_tools { { tools(&lab, is_new, share) } }
+                if has_tools { { tools(&lab, is_new, &open) } }
             </div>
             <div class="ls-prose" ref={body} tabindex="0" role="group" aria-label="Step">
                 if is_summary {
@@ -149,16 +146,15 @@ fn stored_answer(lesson: &Lesson, course: &OpenLessonView, kind: &StepKind) -> H
 }
 
 /// Renders the buttons that restart and share the lesson.
-fn tools(lab: &Lab, is_new: bool, share: Callback<MouseEvent>) -> Html {
+fn tools(lab: &Lab, is_new: bool, open: &Callback<Dialog>) -> Html {
     let button = |label: &'static str, glyph: &'static str, onclick: Callback<MouseEvent>| {
         html! { <button class="ui-icon" aria-label={label} title={label} {onclick}><Glyph name={glyph} /></button> }
     };
     let is_live = lab.is_live();
-    let lab = lab.clone();
     html! {
         <span class="ls-tools">
-            if !is_new { { button("Restart", "prev", Callback::from(move |_| restart(&lab))) } }
-            if !is_live { { button("Share", "link", share) } }
+            if !is_new { { button("Restart", "prev", open.reform(|_| Dialog::RestartLesson)) } }
+            if !is_live { { button("Share", "link", open.reform(|_| Dialog::Share)) } }
         </span>
     }
 }

@@ -50,7 +50,10 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
         if course.is_incident { "Incident solved".into() } else { course.variables.fill(words.heading(&key)) };
     let ending = if lesson.has_scenes() { "takeaway" } else { "done" };
     let takeaway = words.paragraphs(ending).iter().map(|text| paragraph(&course.variables.fill_known_sentences(text)));
-    let (has_exercise, can_go_live) = (exercise::of(&lesson.name).is_some(), lesson.native && !lab.is_live());
+    let (has_exercise, can_go_live) = (
+        exercise::of(&lesson.name).is_some(),
+        lesson.native && !lab.is_live() && crate::state::browse::api::has_cluster(),
+    );
     let quiz_me = Callback::from({
         let lab = lab.clone();
         move |_| driver::quiz_me_afterwards(&lab)
@@ -63,7 +66,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             if has_exercise || can_go_live || words.has("for-real") {
                 <details><summary>{ exercise::TITLE }</summary>
                     if has_exercise { <ExerciseNote /> } else { { prose.paragraphs(words.paragraphs("for-real")) } }
-                    if can_go_live { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on the running cluster" }</a></p> }
+                    if can_go_live { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on real brokers" }</a></p> }
                 </details>
             }
         </>

@@ -8,7 +8,12 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
-use super::{progress::Progress, reset::ResetForm, share::ShareForm, word::Glossary};
+use super::{
+    progress::Progress,
+    reset::{ResetForm, RestartForm},
+    share::ShareForm,
+    word::Glossary,
+};
 use crate::{
     base::icon::Hotkey,
     pages::{
@@ -74,6 +79,7 @@ pub(crate) fn Dialogs(props: &DialogsProps) -> Html {
         }
         Dialog::Fidelity => ("What is simplified", html! { <Fidelity snapshot={props.snapshot.clone()} /> }),
         Dialog::Reset => ("Reset the Sandbox", html! { <ResetForm /> }),
+        Dialog::RestartLesson => ("Restart the lesson", html! { <RestartForm /> }),
         Dialog::Share => ("Share", html! { <ShareForm snapshot={props.snapshot.clone()} ui={props.ui.clone()} /> }),
         Dialog::Exercise => (exercise::TITLE, html! { <ExerciseSteps /> }),
         Dialog::Move(from) => {

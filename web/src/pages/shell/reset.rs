@@ -1,9 +1,10 @@
-//! The confirmation before the Sandbox is reset.
+//! The confirmations before the Sandbox is reset, and before a lesson is restarted.
 
 use yew::prelude::*;
 
 use crate::{
     base::route::SANDBOX,
+    pages::frame::action::restart,
     state::{context::use_lab, driver},
 };
 
@@ -22,6 +23,17 @@ pub(super) fn ResetForm() -> Html {
                 if let Some(address) = own { <button class="btn" onclick={restart(address)}>{ "Restart this cluster" }</button> }
                 <button class="btn main" onclick={restart(SANDBOX.into())}>{ "Reset to the default cluster" }</button>
             </p>
+        </div>
+    }
+}
+
+#[component]
+pub(super) fn RestartForm() -> Html {
+    let lab = use_lab();
+    html! {
+        <div class="sb-form">
+            <p>{ "This discards your place in this lesson, with its answers and moves. A lesson that you have finished still counts as done." }</p>
+            <p class="sb-buttons"><button class="btn main" onclick={move |_| restart(&lab)}>{ "Discard and restart" }</button></p>
         </div>
     }
 }

@@ -222,7 +222,11 @@ fn Link(LinkProps { link, is_step }: &LinkProps) -> Html {
         });
     });
     let (button, status) = use_copy_button(link, &"Copy the link".into(), "copy");
-    let holds = if *is_step { "It opens this step." } else { "It holds the scenario, the seed and all your actions." };
+    let holds = if *is_step {
+        "It opens this step."
+    } else {
+        "It holds the scenario, the seed and all your actions, with stand-ins for passwords."
+    };
     let outcome = is_copied.map(|is_copied| if is_copied { "Copied this link. " } else { "Copy this link. " });
     html! {
         <>

@@ -65,11 +65,8 @@ struct Shared {
     typed: Option<TerminalCommand>,
     socket: Option<WebSocket>,
     next_id: u64,
-    /// The name of the lesson whose topics and clients the server should set up, or `None` if the page is not showing a
-    /// lesson.
-    lesson: Option<String>,
-    lesson_requested: Option<u64>,
-    lesson_begun: Option<Result<(), String>>,
+    /// Whether the user has left the cluster's page, perhaps before the socket was opened.
+    is_closed: bool,
 }
 
 /// A callback that receives the result of an action.
@@ -83,13 +80,12 @@ pub(crate) struct Live {
 
 impl Live {
     /// Starts connecting to the real cluster behind the server that served the page. If a `lesson` is given, the server
-    /// is asked to set up that lesson's topics and clients. `changed` is called whenever there is something new to
-    /// render.
+    /// starts a cluster for that lesson instead. `changed` is called whenever there is something new to render.
     pub(crate) fn connect(lesson: Option<String>, changed: Rc<dyn Fn()>) -> Self {
-        let shared = Rc::new(RefCell::new(Shared { lesson, ..Shared::default() }));
+        let shared = Rc::<RefCell<Shared>>::default();
         let live = Self { shared: Rc::clone(&shared) };
         spawn_local(async move {
-            if let Err(error) = open(Rc::clone(&shared), Rc::clone(&changed)).await {
+            if let Err(error) = open(lesson, Rc::clone(&shared), Rc::clone(&changed)).await {
                 shared.borrow_mut().state.error = Some(error);
                 changed();
             }
@@ -113,10 +109,15 @@ impl Live {
         Some(self.shared.borrow().cannot.get(word).cloned().unwrap_or_else(|| ours.into()))
     }
 
-    /// Returns the result of the server's attempt to set up the lesson's topics and clients on the real cluster, or
-    /// `None` if there is no result yet.
-    pub(crate) fn lesson_setup_result(&self) -> Option<Result<(), String>> {
-        self.shared.borrow().lesson_begun.clone()
+    /// Ends the connection, and with it a lesson's cluster.
+    pub(crate) fn close(&self) {
+        let mut shared = self.shared.borrow_mut();
+        shared.is_closed = true;
+        if let Some(socket) = shared.socket.take() {
+            socket.set_onmessage(None);
+            socket.set_onclose(None);
+            let _ = socket.close();
+        }
     }
 
     pub(crate) fn state(&self) -> LiveState {
@@ -230,15 +231,5 @@ impl Shared {
         let socket = self.socket.as_ref().ok_or("not connected to a cluster")?;
         socket.send_with_str(&text).map_err(|_| "the connection to the cluster is closed".to_string())?;
         Ok(self.next_id)
-    }
-}
-
-impl Drop for Live {
-    fn drop(&mut self) {
-        if let Some(socket) = self.shared.borrow_mut().socket.take() {
-            socket.set_onmessage(None);
-            socket.set_onclose(None);
-            let _ = socket.close();
-        }
     }
 }

@@ -5,6 +5,7 @@ mod bench;
 pub(crate) mod grading;
 mod live;
 mod replay;
+mod secrets;
 mod sim;
 mod worker;
 
@@ -387,10 +388,10 @@ impl Backend {
     }
 
     /// Returns the text that a share link uses to reproduce this simulation. It encodes the scenario, the seed and the
-    /// actions. Returns `None` for a real cluster.
+    /// actions, without the passwords that the user has entered. Returns `None` for a real cluster.
     pub(crate) fn session(&self) -> Option<String> {
         match self {
-            Self::Sim(sim) => Some(sim.link()),
+            Self::Sim(sim) => Some(sim.stored_link()),
             Self::Live(_) => None,
         }
     }

@@ -20,7 +20,8 @@ use lab_sim::{
     sim::{self, Session, World, timeline::Timeline},
 };
 
-use super::{Branch, Step};
+use super::{Branch, Step, secrets::without_secrets};
+use crate::base::lenient::{parse, to_json};
 
 /// The maximum simulated time, in milliseconds, to search for the next event when the user steps forward.
 const LOOK_AHEAD_MS: u64 = 30_000;
@@ -175,14 +176,32 @@ impl Sim {
         Ok(sim)
     }
 
+    /// Returns the current branch as a link, for this tab alone.
     pub(crate) fn link(&self) -> String {
         self.timeline.session().to_link()
+    }
+
+    /// Like [`Self::link`], for progress, which the learner may save as a file.
+    pub(super) fn stored_link(&self) -> String {
+        without_secrets(self.timeline.session(), true).to_link()
+    }
+
+    /// Returns all branches as text for [`Self::restore_branches`], unless there is only one.
+    pub(crate) fn stored_branches(&self) -> Option<String> {
+        (self.timeline.branches().len() > 1).then(|| to_json(&self.timeline.stored_branches()))
+    }
+
+    /// Puts the other branches of a resumed run around its current one.
+    pub(crate) fn restore_branches(&mut self, text: &str) {
+        if let Some(stored) = parse(text) {
+            self.timeline.restore_branches(&stored);
+        }
     }
 
     /// Returns the simulation's scenario, seed and actions, encoded for a share link. Fails if the link could not be
     /// opened again, for example because it exceeds a limit.
     pub(crate) fn shareable_link(&self) -> Result<String, String> {
-        let link = self.link();
+        let link = without_secrets(self.timeline.session(), false).to_link();
         Session::from_link(&link).map_err(|error| format!("This session cannot be shared: {error}."))?;
         Ok(link)
     }
@@ -326,7 +345,7 @@ impl Sim {
     pub(crate) fn can_vary(&self, setting: &str) -> Result<String, String> {
         let session = self.timeline.session();
         sim::WhatIf::new(&session, setting)?;
-        Ok(session.to_link())
+        Ok(without_secrets(session, false).to_link())
     }
 
     pub(crate) fn action_count(&self) -> usize {

@@ -11,6 +11,8 @@ use web_sys::Response;
 
 use crate::base::script::Script;
 
+use crate::base::storage::Storage;
+
 /// The status of a [`Problem`] without a response.
 pub(crate) const NO_RESPONSE: u16 = 0;
 /// The status of a [`Problem`] if the server has no cluster. No HTTP response has it.
@@ -18,6 +20,9 @@ pub(crate) const NO_CLUSTER: u16 = 1;
 pub(crate) const NO_TOKEN: u16 = 401;
 pub(crate) const NOT_FOUND: u16 = 404;
 const TIMEOUT_MS: u32 = 60_000;
+
+/// The key of the token that the tab was opened with.
+const GIVEN_TOKEN_KEY: &str = "kafka-lab.token";
 
 thread_local! {
     /// The token of the server's current run, or an empty string before the first call.
@@ -49,14 +54,26 @@ pub(crate) fn has_cluster() -> bool {
     let timings = get(&navigation, "serverTiming").dyn_into::<Array>().unwrap_or_default();
     // Some browsers expose `Server-Timing` only to localhost and HTTPS. Any other address of a cluster has a token.
     timings.iter().any(|timing| get(&timing, "name") == "cluster")
-        || window().location().search().is_ok_and(|query| query.starts_with("?token="))
+        || Storage::Session.get(GIVEN_TOKEN_KEY).is_some()
         || TOKEN.with_borrow(|token| !token.is_empty())
+}
+
+/// Moves the token from the page's address, which users share, to the storage of this tab.
+pub(crate) fn take_token_from_address() {
+    let location = window().location();
+    let Some(token) = location.search().ok().and_then(|query| Some(query.strip_prefix("?token=")?.to_owned())) else {
+        return;
+    };
+    Storage::Session.set(GIVEN_TOKEN_KEY, token);
+    let address = location.pathname().unwrap_or_default() + &location.hash().unwrap_or_default();
+    let history = gloo::utils::history();
+    let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&address));
 }
 
 /// Fetches the token of the server's current run. The page of a secured or remote cluster is opened with
 /// `?token=TOKEN`, and must present that.
 pub(crate) async fn token() -> Result<String, Problem> {
-    let url = format!("api/session{}", window().location().search().unwrap_or_default());
+    let url = format!("api/session?token={}", Storage::Session.get(GIVEN_TOKEN_KEY).unwrap_or_default());
     let (status, text) = fetch(&url, &[]).await?;
     let (status, message) = match serde_json::from_str(&text) {
         Ok(SessionInfo { live: true, token }) if !token.is_empty() => {
@@ -69,7 +86,10 @@ pub(crate) async fn token() -> Result<String, Problem> {
              kafka-lab up, dev, attach or status.",
         ),
         _ if status >= 500 => return Err(no_response()),
-        _ => (NO_CLUSTER, "There is no running cluster behind this page. Start one with: kafka-lab up"),
+        _ => {
+            Storage::Session.remove(GIVEN_TOKEN_KEY);
+            (NO_CLUSTER, "There is no running cluster behind this page. Start one with: kafka-lab up")
+        }
     };
     Err(Problem { status, message: message.into() })
 }

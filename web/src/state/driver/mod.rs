@@ -84,7 +84,7 @@ impl Driver for Browser {
             }
             Effect::SaveTyped { question, text } => typed::save(&question, &text),
             Effect::DiscardTyped => typed::discard(),
-            Effect::SaveRun { address, session, head } => run::save(&address, &session, head),
+            Effect::SaveRun { address, session, head, branches } => run::save(&address, &session, head, branches),
             Effect::SaveKilledNode(Some(node)) => Storage::Session.set(KILLED_KEY, node.to_string()),
             Effect::SaveKilledNode(None) => Storage::Session.remove(KILLED_KEY),
             Effect::ReplaceAddress(address) => {

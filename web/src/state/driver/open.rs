@@ -47,9 +47,9 @@ pub(crate) fn replaced_run(lab: &Lab) -> Option<Notification> {
     Some(Notification { link: Some(link), ..Notification::plain(text) })
 }
 
-/// Leaves the lesson for the Sandbox or the live view of its cluster, and poses a question there.
+/// Leaves the lesson for the Sandbox, and poses a question there. A lesson's real cluster ends with its page.
 pub(crate) fn quiz_me_afterwards(lab: &Lab) {
-    match if lab.is_live() { Ok("live".into()) } else { lab.share() } {
+    match if lab.is_live() { Ok(SANDBOX.into()) } else { lab.share() } {
         Ok(address) => {
             WANTS_QUIZ.set(true);
             route::go(&address);

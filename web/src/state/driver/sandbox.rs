@@ -51,11 +51,12 @@ pub(crate) fn restart_at(lab: &Lab, address: &str) {
     run::remove(address);
     run::set_current(address);
     let location = gloo::utils::window().location();
-    if location.hash().is_ok_and(|hash| hash.trim_start_matches('#') == address) {
+    let fragment = run::fragment_of(address);
+    if location.hash().is_ok_and(|hash| hash.trim_start_matches('#') == fragment) {
         run::mark_history(address);
         let _ = location.reload();
     } else {
-        let _ = location.set_hash(address);
+        let _ = location.set_hash(fragment);
     }
 }
 
@@ -66,7 +67,9 @@ pub(super) fn open(fragment: &str) -> (Lab, Option<String>) {
     let (fragment, commands) = route::split_console(fragment);
     let opened = match run::to_resume(fragment) {
         Some(address) => resume_run(&address),
-        None => start_run(fragment),
+        // Pressing a preset again leads back to what the user did there.
+        None if CHOSEN.get().is_some() && run::has_work(fragment) => resume_run(fragment),
+        None => start_run(&run::vacant_address(fragment)),
     };
     let (lab, message) = opened.unwrap_or_else(|error| {
         let fallback = resume_run(&run::current()).or_else(|_| start_run(SANDBOX));
@@ -98,6 +101,7 @@ fn resume_run(address: &str) -> Result<(Lab, Option<String>), String> {
         let (session, head) = run::load(address)?;
         let mut sim = Sim::from_link(&session).ok()?;
         sim.restore_head(head);
+        run::load_branches(address).iter().for_each(|branches| sim.restore_branches(branches));
         let lab = of_run(sim, address);
         lab.preview(head);
         Some(lab)
@@ -107,7 +111,7 @@ fn resume_run(address: &str) -> Result<(Lab, Option<String>), String> {
 
 fn start_run(address: &str) -> Result<(Lab, Option<String>), String> {
     run::remove(address);
-    let (sim, warning) = simulate(address)?;
+    let (sim, warning) = simulate(run::fragment_of(address))?;
     Ok((of_run(sim, address), warning))
 }
 
@@ -115,7 +119,7 @@ fn of_run(sim: Sim, address: &str) -> Lab {
     // A cluster opens before the first render, which would apply the settings.
     Settings::load().apply();
     let lab = Lab::of_run(&ctx(), sim, address, CHOSEN.take());
-    lab.workspace().shared_at = shared_at(address);
+    lab.workspace().shared_at = shared_at(run::fragment_of(address));
     lab
 }
 

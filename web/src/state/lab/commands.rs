@@ -174,7 +174,9 @@ impl Lab {
 
     /// Removes the learner's saved position in the lesson, so that a reload starts it again.
     pub(crate) fn remove_position(&self) {
-        if let Some(lesson) = self.lesson() {
+        // The position is that in the simulator. Playback would save it again before the page has reloaded.
+        if let Some(lesson) = self.lesson().filter(|_| !self.is_live()) {
+            self.0.state.borrow_mut().course.iter_mut().for_each(OpenLesson::stop_saving);
             self.emit(Effect::Save(Update::Restart(lesson.name.clone())));
         }
     }

@@ -66,6 +66,8 @@ pub(crate) struct OpenLesson {
     familiar_terms: Rc<[&'static str]>,
     /// The learner's position in the lesson, as last saved to storage.
     left: SavedPosition,
+    /// The number of actions and the simulated second of that position.
+    left_at: (usize, u64),
     pub(super) steps: StepProgress,
     pub(super) moves: Moves,
     pub(super) demonstration: Option<Demonstration>,
@@ -221,6 +223,7 @@ impl OpenLesson {
             remembered: None,
             passed_with: None,
             left: SavedPosition::default(),
+            left_at: (0, 0),
             steps: StepProgress::default(),
             moves: Moves::default(),
             demonstration: None,
@@ -237,6 +240,16 @@ impl OpenLesson {
         (!session.actions.is_empty()).then_some(self.left.session.as_str())
     }
 
+    pub(super) fn stop_saving(&mut self) {
+        self.remembered = None;
+    }
+
+    /// Whether a move was made, or a second has passed, since the position was saved. A directed step needs no such
+    /// saves while it plays, because its script is the same each time.
+    pub(super) fn has_unsaved_play(&self, backend: &Backend) -> bool {
+        self.step_player.is_none() && moment(backend) != self.left_at
+    }
+
     /// Saves the learner's position in the lesson for the next page load. Does nothing while the page is playing out a
     /// quiz answer ("Show me") or showing a rerun with a changed setting.
     pub(super) fn save_position(&mut self, backend: &Backend) {
@@ -245,6 +258,7 @@ impl OpenLesson {
             return;
         }
         let (Some(session), None, Some(_)) = (backend.session(), self.back_to, self.remembered) else { return };
+        self.left_at = moment(backend);
         let learner = &self.progress.evidence.learner;
         let left = SavedPosition {
             lesson: self.lesson.name.clone(),
@@ -496,21 +510,23 @@ impl PendingLesson {
         Self(lesson)
     }
 
-    /// Starts and returns the pending lesson if the live cluster has the topics and clients that the lesson needs.
-    /// Returns `None` if the cluster is not ready or no lesson is pending, and an error if the lesson's setup failed.
-    pub(crate) fn try_begin(&mut self, ctx: &Ctx, backend: &Backend) -> Result<Option<OpenLesson>, String> {
-        let Backend::Live(live) = backend else { return Ok(None) };
-        let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };
-        let Some(lesson) = self.0.take() else { return Ok(None) };
-        begun?;
-        let view = backend.view();
-        if view.headline().is_empty() && !lesson.facts.is_empty() || !Progress::begin(&lesson, &view).knows(&lesson) {
-            // The cluster is not ready yet.
-            self.0 = Some(lesson);
-            return Ok(None);
-        }
-        Ok(Some(OpenLesson::new(ctx, lesson, backend)))
+    /// Starts and returns the pending lesson, once its cluster has the topics and clients that it needs.
+    pub(crate) fn try_begin(&mut self, ctx: &Ctx, backend: &Backend) -> Option<OpenLesson> {
+        let is_ready = |lesson: &mut Lesson| {
+            let view = backend.view();
+            let has_topics = !view.headline().is_empty() || lesson.facts.is_empty();
+            !view.nodes.is_empty() && has_topics && Progress::begin(lesson, &view).knows(lesson)
+        };
+        self.0.take_if(is_ready).map(|lesson| OpenLesson::new(ctx, lesson, backend))
     }
+
+    pub(super) fn is_waiting(&self) -> bool {
+        self.0.is_some()
+    }
+}
+
+fn moment(backend: &Backend) -> (usize, u64) {
+    (backend.world().map_or(0, |world| world.actions().len()), backend.now().as_ms() / 1000)
 }
 
 /// Returns how many events the simulation branch on screen shares with the original branch, or `u64::MAX` if it is the

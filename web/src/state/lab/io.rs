@@ -50,6 +50,7 @@ pub(crate) enum Effect {
         address: String,
         session: String,
         head: Time,
+        branches: Option<String>,
     },
     SaveKilledNode(Option<NodeId>),
     /// Changes the page's address, without opening it.

@@ -207,6 +207,7 @@ impl State {
             baseline: self.baseline.get(&mut self.backend, self.playback.is_fast_forwarding()),
             seed: self.backend.seed(),
             live: self.backend.live(),
+            awaits_lesson: self.pending_lesson.is_waiting(),
             no_rewind: self.backend.unavailable_reason(Ability::Rewind),
             no_faults: self.backend.unavailable_reason(Ability::Faults),
             jumps: self.timeline.jumps(),
@@ -290,8 +291,8 @@ impl State {
     }
 
     /// Updates the current lesson's progress from the cluster's new events and its state, `view`. Pauses playback when
-    /// the current step is completed or needs the learner, unless fast-forwarding. While paused, also saves the learner's position in the
-    /// lesson.
+    /// the current step is completed or needs the learner, unless fast-forwarding. Also saves the learner's position in
+    /// the lesson.
     fn follow_lesson(&mut self, view: &ClusterView) {
         let is_flying = self.frame().travelling().next().is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.mode.what_if().is_none()) else { return };
@@ -304,19 +305,18 @@ impl State {
         if (course.review(&self.backend) || is_complete) && !self.playback.is_fast_forwarding() {
             self.playback.pause();
         }
-        if !self.playback.is_playing() {
+        if !self.playback.is_playing() || course.has_unsaved_play(&self.backend) {
             course.save_position(&self.backend);
         }
     }
 
     /// Starts the lesson that the user opened on a live (real) cluster, if that cluster now has the topics and clients
-    /// that the lesson needs. Does nothing otherwise. Returns an error if the lesson's setup failed.
-    fn begin_live_lesson(&mut self) -> Result<(), String> {
-        if let Some(course) = self.pending_lesson.try_begin(&self.ctx, &self.backend)? {
+    /// that the lesson needs.
+    fn begin_live_lesson(&mut self) {
+        if let Some(course) = self.pending_lesson.try_begin(&self.ctx, &self.backend) {
             self.course = Some(course);
             self.mode = Mode::Own;
         }
-        Ok(())
     }
 
     /// Opens the current question of the practice job interview. If the question is computed from a simulation, that

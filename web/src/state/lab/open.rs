@@ -126,10 +126,15 @@ impl Lab {
         ctx.emit(Effect::ReplaceAddress(address.clone()));
         let Ok(lesson) = lab_lessons::course::lesson(name) else { return Self::open(ctx, &address) };
         if step::is_directed(&lesson) && lesson.steps.iter().any(|it| it.name == step) {
-            let tries = ctx.saved().places.remove(name).map(|left| left.tries).unwrap_or_default();
-            let left = SavedPosition { step_name: Some(step), tries, ..SavedPosition::default() };
-            return match Self::directed(ctx, lesson, left) {
-                Ok(lab) => (lab, None),
+            let stored = ctx.saved().places.remove(name).unwrap_or_default();
+            let is_earlier =
+                lesson.resumed_step(0, Some(&step)) < lesson.resumed_step(stored.step, stored.step_name.as_deref());
+            let SavedPosition { tries, answers, passed, .. } = stored;
+            let left = SavedPosition { step_name: Some(step), tries, answers, passed, ..SavedPosition::default() };
+            // Looking up an earlier step does not move the learner's place.
+            let open = if is_earlier { OpenLesson::reviewing } else { OpenLesson::of_directed };
+            return match open(ctx, lesson, left) {
+                Ok((course, backend)) => (Self::with_course(course, backend), None),
                 Err(why) => (Self::open(ctx, &address).0, Some(format!("This step cannot be opened: {why}."))),
             };
         }
@@ -180,6 +185,13 @@ impl Lab {
         lab
     }
 
+    /// Disconnects from a live cluster, because the user has left its page.
+    pub(crate) fn leave(&self) {
+        if let Backend::Live(live) = &self.0.state.borrow().backend {
+            live.close();
+        }
+    }
+
     /// Follows a message from the live cluster.
     pub(crate) fn live_changed(&self) {
         let rejected = match &mut self.0.state.borrow_mut().backend {
@@ -190,9 +202,7 @@ impl Lab {
             self.0.state.borrow_mut().console.cancel();
             self.notify_error(error);
         }
-        if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {
-            self.notify_error(format!("The lesson cannot run on this cluster: {why}"));
-        }
+        self.0.state.borrow_mut().begin_live_lesson();
 
         // A burst of messages causes only one render.
         if !self.0.listeners.is_render_scheduled.replace(true) {

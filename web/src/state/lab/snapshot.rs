@@ -52,6 +52,8 @@ pub(crate) struct Snapshot {
     pub baseline: Option<Rc<Baseline>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
+    /// Whether a lesson's real cluster is still starting.
+    pub awaits_lesson: bool,
     /// The reason why the cluster cannot be rewound, if it cannot.
     pub no_rewind: Option<String>,
     /// Why the cluster's processes cannot be stopped or killed, or `None` if they can.

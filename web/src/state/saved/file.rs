@@ -108,6 +108,33 @@ mod tests {
     }
 
     #[test]
+    fn the_further_place_stays_in_either_order() {
+        let at = |step: usize, at_ms: f64, question: &str| {
+            let mut saved = saved("keys", LessonProgress::default(), at_ms);
+            let answers = [(question.into(), ("a".into(), true))].into();
+            let place = SavedPosition { step, is_directed: true, answers, ..saved.places["keys"].clone() };
+            saved.places.insert("keys".into(), place);
+            saved
+        };
+        let [further, later] = [at(7, 5.0, "step.with"), at(0, 9.0, "step.read")];
+        for [mut here, there] in [[further.clone(), later.clone()], [later, further]] {
+            here.add(there);
+            assert_eq!((here.places["keys"].step, here.places["keys"].answers.len()), (7, 2));
+        }
+    }
+
+    #[test]
+    fn every_lesson_keeps_its_place() {
+        let mut all = SavedProgress::default();
+        let lessons = lab_lessons::course::catalog::course_entries();
+        for (at_ms, lesson) in (0..).map(f64::from).zip(lessons) {
+            let place = SavedPosition { at_ms, lesson: lesson.name.into(), ..SavedPosition::default() };
+            all.apply(crate::state::saved::Update::Position(Box::new(place)));
+        }
+        assert_eq!(SavedProgress::from_file(&all.to_file()).map(|(it, _)| it.places.len()), Ok(lessons.len()));
+    }
+
+    #[test]
     fn solved_challenges_are_merged() {
         let solved = |name: &str| SavedProgress { challenges: [name.into()].into(), ..SavedProgress::default() };
         let mut here = solved("rebalance");

@@ -10,7 +10,7 @@ use lab_lessons::{
 use super::{Answer, InterviewAttempt, SavedPosition, SavedProgress};
 
 impl SavedProgress {
-    /// Combines the progress in merged lessons as an import would: a pass of either counts, and the more recent position
+    /// Combines the progress in merged lessons as an import would: a pass of either counts, and the further position
     /// is kept. Running it again changes nothing.
     pub(super) fn move_to_merged_lessons(&mut self) {
         self.keep_predictions();
@@ -27,9 +27,7 @@ impl SavedProgress {
             }
         }
         for place in take(&mut self.places).into_values().map(moved_place) {
-            if self.places.get(&place.lesson).is_none_or(|known| known.at_ms < place.at_ms) {
-                self.places.insert(place.lesson.clone(), place);
-            }
+            self.add_place(place.lesson.clone(), place);
         }
         self.answers.iter_mut().for_each(move_answer);
         self.attempt.iter_mut().for_each(move_attempt);

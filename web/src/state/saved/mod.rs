@@ -41,9 +41,6 @@ const KEY: &str = "kafka-lab.learner";
 pub(crate) const CHANGED: &str = "storage";
 /// The maximum number of stored answers. It leaves space for the latest answer to every question.
 const MAX_STORED_ANSWERS: usize = 1200;
-/// The maximum number of lessons for which the page saves where the learner left off. Each saved position includes the
-/// simulation's scenario, seed and actions. Beyond this limit, the least recently saved position is dropped.
-const MAX_STORED_PLACES: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct SavedProgress {
@@ -197,7 +194,7 @@ impl SavedProgress {
     }
 
     /// Merges in `other`, the learner's progress imported from a file. For each lesson, keeps the furthest step and the
-    /// most recently saved position. Answers to questions are combined without duplicates.
+    /// further position. Answers to questions are combined without duplicates.
     pub(crate) fn add(&mut self, other: Self) {
         self.began_on_core = self.defaults_to_core() && other.defaults_to_core();
         for (name, taken) in other.lessons {
@@ -218,21 +215,28 @@ impl SavedProgress {
         self.answers.extend(new);
         self.answers.order_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
         for (lesson, left) in other.places {
-            if self.places.get(&lesson).is_none_or(|known| known.at_ms < left.at_ms) {
-                self.places.insert(lesson, left);
-            }
+            self.add_place(lesson, left);
         }
         self.attempt = self.attempt.take().or(other.attempt);
-        self.evict_oldest();
+        self.limit_answers();
     }
 
-    fn evict_oldest(&mut self) {
-        self.limit_answers();
-        while self.places.len() > MAX_STORED_PLACES {
-            let oldest = self.places.iter().min_by(|(_, a), (_, b)| a.at_ms.total_cmp(&b.at_ms));
-            let Some(lesson) = oldest.map(|(lesson, _)| lesson.clone()) else { break };
-            self.places.remove(&lesson);
+    /// Keeps the further of `place` and the known one. Time says little, because merely opening a lesson saves a place.
+    fn add_place(&mut self, lesson: String, place: SavedPosition) {
+        let Some(known) = self.places.remove(&lesson) else { return drop(self.places.insert(lesson, place)) };
+        let reach = |it: &SavedPosition| (it.step, it.passed, it.answers.len(), it.tries.len(), it.moves, it.at_ms);
+        let [mut further, other] = if reach(&known) < reach(&place) { [place, known] } else { [known, place] };
+        // A learner who has gone back to an earlier step has answered later ones. An incident's answers are about its own run.
+        if further.is_directed && other.is_directed {
+            for (question, answer) in other.answers {
+                further.answers.entry(question).or_insert(answer);
+            }
+            if further.tries.is_empty() {
+                further.tries = other.tries;
+            }
+            further.passed |= other.passed;
         }
+        self.places.insert(lesson, further);
     }
 
     /// Returns a one-line summary of the learner's progress, such as `3 lessons done, 1 started, 8 answers`.

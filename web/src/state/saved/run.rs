@@ -5,21 +5,51 @@
 use lab_runtime::machine::Time;
 use wasm_bindgen::JsValue;
 
-use crate::base::{
-    lenient::{parse, to_json},
-    route::SANDBOX,
-    storage::Storage,
+use crate::{
+    base::{
+        lenient::{parse, to_json},
+        route::SANDBOX,
+        storage::Storage,
+    },
+    state::backend::Session,
 };
 
 /// The key in the browser's session storage that identifies the simulation last shown on the Sandbox page. The stored
 /// value is that simulation's URL fragment.
 const CURRENT: &str = "kafka-lab.current-run";
+/// What parts a fragment from the number of a further run. A browser escapes the spaces in a fragment.
+const NUMBER: &str = " run ";
 
 /// Saves a free-play (Sandbox) simulation in the browser's session storage, under the URL fragment `address`.
 ///
 /// `session` is the simulation, encoded like a share link. `head` is the furthest time that the simulation has reached.
-pub(crate) fn save(address: &str, session: &str, head: Time) {
+pub(crate) fn save(address: &str, session: &str, head: Time, branches: Option<String>) {
     Storage::Session.set(&key(address), to_json(&format!("{} {session}", head.0)));
+    match branches {
+        Some(branches) => Storage::Session.set(&branches_key(address), branches),
+        None => Storage::Session.remove(&branches_key(address)),
+    }
+}
+
+pub(crate) fn load_branches(address: &str) -> Option<String> {
+    Storage::Session.get(&branches_key(address))
+}
+
+/// Whether a run is stored under `address` in which something was done.
+pub(crate) fn has_work(address: &str) -> bool {
+    let session = load(address).and_then(|(link, _)| Session::from_link(&link).ok());
+    session.is_some_and(|it| !it.actions.is_empty()) || load_branches(address).is_some()
+}
+
+/// Returns the address under which a new run of `fragment` can be stored. The Back button still leads to earlier ones.
+pub(crate) fn vacant_address(fragment: &str) -> String {
+    let mut addresses = std::iter::once(fragment.to_owned()).chain((2..).map(|n| format!("{fragment}{NUMBER}{n}")));
+    addresses.find(|address| !has_work(address)).expect("the numbers have no end")
+}
+
+/// Returns the URL fragment at which the run under `address` started.
+pub(crate) fn fragment_of(address: &str) -> &str {
+    address.rsplit_once(NUMBER).map_or(address, |(fragment, _)| fragment)
 }
 
 /// Loads the simulation that the free-play Sandbox saved under the URL fragment `address`, if there is a valid one.
@@ -32,6 +62,7 @@ pub(crate) fn load(address: &str) -> Option<(String, Time)> {
 
 pub(crate) fn remove(address: &str) {
     Storage::Session.remove(&key(address));
+    Storage::Session.remove(&branches_key(address));
 }
 
 /// Chooses which saved free-play (Sandbox) run to resume when the page opens at `fragment`. Returns that run's URL
@@ -74,6 +105,10 @@ pub(crate) fn is_own(address: &str) -> bool {
 
 fn key(address: &str) -> String {
     format!("kafka-lab.run {address}")
+}
+
+fn branches_key(address: &str) -> String {
+    format!("kafka-lab.branches {address}")
 }
 
 fn own_key(address: &str) -> String {

@@ -29,14 +29,11 @@ impl SavedProgress {
     pub(crate) fn apply(&mut self, update: Update) -> bool {
         match update {
             Update::Lesson { name, progress } => return self.note_progress(&name, progress),
-            Update::Position(position) => {
-                self.places.insert(position.lesson.clone(), *position);
-                self.evict_oldest();
-            }
+            Update::Position(position) => _ = self.places.insert(position.lesson.clone(), *position),
             Update::Restart(lesson) => _ = self.places.remove(&lesson),
             Update::Answer(answer) => {
                 self.answers.push(*answer);
-                self.evict_oldest();
+                self.limit_answers();
             }
             // Only a lesson of the course can be tested out of.
             Update::FirstAnswer { lesson, .. } if lesson.name == cluster_quiz::NAME => return false,

@@ -40,7 +40,8 @@ impl Cx<'_> {
                 if !producers.is_empty() {
                     <div class="cl-deck" role="group" aria-label="Producers"><>{ for producers.into_iter().map(card) }</>{ more }</div>
                 }
-                if self.props.can_produce && self.is_map() {
+                // On a real cluster, the record would create a topic that the user has not named.
+                if self.props.can_produce && self.is_map() && (bootstrap.is_none() || self.open().is_some()) {
                     <ProduceForm partition={self.props.partition.clone()} controls={self.props.controls.clone()} />
                 }
             </>

@@ -3,12 +3,7 @@
 use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
-use lab_runtime::{
-    live::{LiveRequest, ServerMessage},
-    machine::Time,
-    trace::EventKind,
-    view::FrameView,
-};
+use lab_runtime::{live::ServerMessage, machine::Time, trace::EventKind, view::FrameView};
 use wasm_bindgen::{JsCast, JsValue, closure::Closure};
 use web_sys::{MessageEvent, WebSocket};
 
@@ -17,7 +12,11 @@ use crate::state::browse::api::{self, NO_TOKEN, Problem};
 
 /// Opens the WebSocket to the live cluster, using a token fetched from `api/session`. Each server message then updates
 /// `shared` and calls `changed`.
-pub(super) async fn open(shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>) -> Result<(), String> {
+pub(super) async fn open(
+    lesson: Option<String>,
+    shared: Rc<RefCell<Shared>>,
+    changed: Rc<dyn Fn()>,
+) -> Result<(), String> {
     let none = "There is no running cluster behind this page. Start one with: kafka-lab up";
     let failed = |problem: Problem| if problem.status == NO_TOKEN { problem.message } else { none.into() };
     let (token, location) = (api::token().await.map_err(failed)?, gloo::utils::window().location());
@@ -25,7 +24,11 @@ pub(super) async fn open(shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>) -> 
     let host = location.host().map_err(|_| none)?;
     let path = location.pathname().map_err(|_| none)?;
     let directory = path.rsplit_once('/').map_or("", |(directory, _)| directory);
-    let url = format!("{scheme}://{host}{directory}/api/live?token={token}");
+    if shared.borrow().is_closed {
+        return Ok(());
+    }
+    let lesson = lesson.map(|name| format!("&lesson={name}")).unwrap_or_default();
+    let url = format!("{scheme}://{host}{directory}/api/live?token={token}{lesson}");
     let socket = WebSocket::new(&url).map_err(|error| format!("The live connection cannot be opened: {error:?}"))?;
     listen(&socket, shared, changed);
     Ok(())
@@ -50,7 +53,10 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
     let on_close = Closure::<dyn Fn(JsValue)>::new(move |_| {
         let mut state = shared.borrow_mut();
         state.state.connected = false;
-        state.state.error = Some("The connection to the cluster was closed. Reload the page to reconnect.".into());
+        state
+            .state
+            .error
+            .get_or_insert("The connection to the cluster was closed. Reload the page to reconnect.".into());
         state.socket = None;
         let waiting = std::mem::take(&mut state.waiting);
         drop(state);
@@ -70,13 +76,8 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
         ServerMessage::Hello { bootstrap, cannot, .. } => {
             shared.state = LiveState { connected: true, bootstrap, error: None };
             shared.cannot = cannot.into_iter().map(|c| (c.what, c.why)).collect();
-            if let Some(lesson) = shared.lesson.clone() {
-                match shared.send(LiveRequest::Lesson { lesson }) {
-                    Ok(id) => shared.lesson_requested = Some(id),
-                    Err(why) => shared.lesson_begun = Some(Err(why)),
-                }
-            }
         }
+        ServerMessage::Failed { why } => shared.state.error = Some(format!("The lesson cannot run: {why}")),
         ServerMessage::Bootstrap { bootstrap } => shared.state.bootstrap = bootstrap,
         ServerMessage::Update(update) => {
             shared.clock = Some((update.at, js_sys::Date::now()));
@@ -103,9 +104,6 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
             let surplus = shared.events.len().saturating_sub(MAX_EVENTS);
             shared.events.drain(..surplus);
             shared.forgotten += surplus;
-        }
-        ServerMessage::Done { id, error } if shared.lesson_requested == Some(id) => {
-            shared.lesson_begun = Some(error.map_or(Ok(()), Err));
         }
         ServerMessage::Done { id, error } => match shared.waiting.remove(&id) {
             // If a callback is waiting, only the callback receives the error.

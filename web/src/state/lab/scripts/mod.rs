@@ -10,7 +10,7 @@
 //! | `view evidence` | Prints the events that a verdict lists |
 //! | `view cluster` | Prints the processes and links that have a fault |
 //! | `view progress`, `view review`, `view topics` | Prints the lessons that were opened, the concepts that are due, and the scores |
-//! | `play` | Plays until playback stops by itself |
+//! | `play`, `run` | Plays until playback stops by itself, or only starts it |
 //! | `act LINE` | Performs a line of the console |
 //! | `enter TEXT`, `interrupt`, `cancel`, `view console` | The console's field and buttons, and what it shows. ` ⏎ ` parts a block's lines. |
 //! | `choose right`, `choose wrong`, `type TEXT`, `lock-in` | Edits and submits an answer. `answer` chooses and locks in. |
@@ -113,6 +113,7 @@ fn press(lab: &Lab, verb: &str, rest: &str) {
     let step = || lab.snapshot().course.as_ref().expect("a lesson").step;
     match verb {
         "play" => play(lab),
+        "run" => lab.play(true),
         "act" => act(lab, rest),
         "enter" => lab.enter(&rest.replace(" ⏎ ", "\n")),
         "interrupt" => lab.send_to_tool(lab_client::tool::INTERRUPT),
