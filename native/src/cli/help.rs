@@ -75,6 +75,7 @@ const LAYOUTS: [Layout; 4] = [
         command: "produce",
         headings: &[
             ("Records", "key key-separator value tombstone header partition input ignore"),
+            ("Import", "keep-partitions keep-timestamps if-superseded if-sent if-open"),
             ("Delivery", "acks compression timeout json"),
         ],
         examples: &["orders -k order-1 --value coffee", r#"stock --value-schema stock.avsc --value '{"units": 3}'"#],
