@@ -30,9 +30,9 @@ const FS_CALLERS: [(&str, &str); 18] = [
     ("cluster/supervisor/files.rs", "its own temporary files"),
     ("cluster/supervisor/fresh.rs", "a cluster, after the user has confirmed `--fresh`"),
     ("cluster/supervisor/practice.rs", "a practice cluster"),
+    ("cluster/supervisor/scratch.rs", "the directory of a disposable cluster"),
     ("cluster/supervisor/tiered.rs", "the remote tier, for `--fresh`"),
     ("server/node/recorder.rs", "a recording"),
-    ("testing/directory.rs", "the directory of a disposable cluster"),
 ];
 
 /// Returns a message for each violation in `code`, the content of `file`.

@@ -14,7 +14,7 @@ const ORDERS: [(&str, &str); 3] = [
          state/challenge state/breaking state/path state/lab state/node_scripts state/driver state/context \
          views/widgets views/motion views/directed views/charts views/scene views/cluster views/timeline views/console views/inspector views/quiz \
          views/lesson views/build views/verdict \
-         pages/design pages/breaking pages/challenge pages/site pages/home pages/frame pages/interview pages/keys \
+         pages/design pages/breaking pages/challenge pages/site pages/live_lesson pages/home pages/frame pages/interview pages/keys \
          pages/shell pages/sandbox pages/browse pages/bridge pages/embed pages/plain app embedded main",
     ),
     (

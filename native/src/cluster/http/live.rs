@@ -30,8 +30,7 @@ use crate::{
     client::terminal::Terminal,
     cluster::{
         attach::read_only,
-        lesson::cluster::LessonCluster,
-        supervisor::{Handle, practice::free_ports},
+        supervisor::{Handle, lesson_cluster::LessonCluster, practice::free_ports},
     },
 };
 

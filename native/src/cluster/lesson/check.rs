@@ -25,7 +25,6 @@ use tokio::{
     time::sleep,
 };
 
-use super::cluster::LessonCluster;
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
@@ -33,6 +32,7 @@ use crate::{
     },
     cluster::supervisor::{
         Handle,
+        lesson_cluster::LessonCluster,
         practice::{PORT_RANGE, free_ports},
     },
 };

@@ -2,6 +2,5 @@
 //! `distribution` finds Apache Kafka for the exercises that need it.
 
 pub mod check;
-pub(super) mod cluster;
 pub(crate) mod distribution;
 pub(crate) mod exercise;

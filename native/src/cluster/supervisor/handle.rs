@@ -183,7 +183,7 @@ impl Handle {
     }
 
     /// Creates the topics of a lesson's `scenario` on this new cluster, and starts its clients.
-    pub(in crate::cluster) async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
+    pub(super) async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
         let gone = || "the cluster is being stopped".to_owned();
         // Brokers that have just started respond slowly to topic requests, which may then time out.
         self.ready.clone().wait_for(|ready| *ready).await.map_err(|_| gone())?;

@@ -18,6 +18,7 @@ pub(crate) mod fresh;
 mod handle;
 pub mod layout;
 pub(crate) mod leaders;
+pub(crate) mod lesson_cluster;
 pub(crate) mod practice;
 pub(crate) mod prepare;
 mod presets;

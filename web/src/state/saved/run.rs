@@ -3,15 +3,13 @@
 //! A run is stored under the address at which it started, such as `sandbox`, `scenario=groups` or `s=...`.
 
 use lab_runtime::machine::Time;
+use lab_sim::sim::Session;
 use wasm_bindgen::JsValue;
 
-use crate::{
-    base::{
-        lenient::{parse, to_json},
-        route::SANDBOX,
-        storage::Storage,
-    },
-    state::backend::Session,
+use crate::base::{
+    lenient::{parse, to_json},
+    route::SANDBOX,
+    storage::Storage,
 };
 
 /// The key in the browser's session storage that identifies the simulation last shown on the Sandbox page. The stored

@@ -9,17 +9,15 @@ use lab_sim::sim::Scenario;
 use tokio::{runtime::Builder, sync::oneshot};
 use tracing::subscriber::{NoSubscriber, with_default};
 
-use crate::{
-    base::failure::{Failure, Outcome, While},
-    cluster::supervisor::{
-        Handle, Supervisor,
-        layout::{ClusterSpec, Layout},
-        scratch::Directory,
-    },
+use super::{
+    Handle, Supervisor,
+    layout::{ClusterSpec, Layout},
+    scratch::Directory,
 };
+use crate::base::failure::{Failure, Outcome, While};
 
 /// Dropping it kills the nodes and the clients, and deletes their data.
-pub(in crate::cluster) struct LessonCluster {
+pub(crate) struct LessonCluster {
     pub handle: Handle,
     _thread: Supervising,
 }
@@ -31,7 +29,7 @@ struct Supervising {
 
 impl LessonCluster {
     /// Starts the nodes on the ports from `port` on, and then the topics and clients of `scenario`.
-    pub(in crate::cluster) async fn start(scenario: Scenario, port: u16, secure: bool) -> Outcome<Self> {
+    pub(crate) async fn start(scenario: Scenario, port: u16, secure: bool) -> Outcome<Self> {
         let spec = ClusterSpec {
             brokers: scenario.brokers.len() as u16,
             controllers: scenario.controllers.len() as u16,
