@@ -60,6 +60,13 @@ impl Failure {
         self
     }
 
+    /// Says what the failure has left undone, before its next step.
+    #[must_use]
+    pub(crate) fn with_effect(mut self, effect: &str) -> Self {
+        self.next = Some(self.next.map_or_else(|| effect.into(), |step| format!("{effect} {step}")));
+        self
+    }
+
     pub fn code(&self) -> u8 {
         self.code
     }

@@ -9,6 +9,7 @@ use std::{
 
 use lab_client::tool::Stream;
 use rustix::{
+    event::{PollFd, PollFlags, Timespec, poll},
     fs::FileType,
     io::{Errno, ioctl_fionread},
 };
@@ -70,7 +71,13 @@ pub(super) fn write_until_read(stream: Stream, bytes: &[u8], missing: &AtomicUsi
         if unread == 0 {
             return Ok(());
         }
-        sleep(pause);
+
+        // A pipe keeps its bytes after its last reader has left, and reports that as an error.
+        let mut pipe = [PollFd::from_borrowed_fd(rustix::stdio::stdout(), PollFlags::empty())];
+        let has_left = poll(&mut pipe, Timespec::try_from(pause).ok().as_ref()).is_ok_and(|ready| ready > 0);
+        if has_left && ioctl_fionread(rustix::stdio::stdout())? > 0 {
+            return Err(ErrorKind::BrokenPipe.into());
+        }
         pause = longest.min(pause * 2);
     }
 }

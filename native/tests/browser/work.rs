@@ -15,6 +15,7 @@ async fn a_preset_keeps_its_run_and_its_branches() {
         page.until("the preset", &format!("{link}?.ariaCurrent"), |it| it == "true").await;
     };
     press(1).await;
+    page.press_button("Pause").await;
     page.act("kill 2; wait 2s").await;
     press(2).await;
     assert_eq!(page.eval(DOWN).await, "");

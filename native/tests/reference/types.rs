@@ -70,6 +70,9 @@ impl Types {
         for field in fields {
             let serde = arguments(&field.attrs, "serde");
             let name = value_of(&serde, "rename").map(str::to_owned).or(field.ident.as_ref().map(ToString::to_string));
+            if serde.trim() == "skip" {
+                continue;
+            }
             if serde.contains("by_kind") {
                 for (name, kind) in
                     [("producers", "Producer"), ("consumers", "Consumer"), ("applications", "Application")]

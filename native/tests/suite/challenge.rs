@@ -54,7 +54,7 @@ fn a_producer_needs_acks_all_and_idempotence() {
 fn the_guide_shows_the_real_explanation_of_a_lost_record() {
     let tmp = tempfile::tempdir().unwrap();
     let args = ["challenge", "run", "at-least-once", "--round", "crash-in-effect"];
-    let script = r#""$LAB" consume orders --group shipping |
+    let script = r#""$LAB" consume orders --group shipping | cat |
         while read -r order; do curl -sd "$order" "$KAFKA_LAB_EFFECT_URL"; done"#;
     let output = grade(tmp.path(), &args, script).output().unwrap();
     let printed = String::from_utf8_lossy(&output.stdout);
@@ -150,9 +150,15 @@ fn a_chaos_run_whose_reader_has_left_does_not_pass() {
 fn a_chaos_run_names_each_fault_that_it_left_out() {
     let (_, printed, junit) = chaos("--output out", r#""$LAB" topics list"#);
     assert!(junit.contains("Not injected: pause, because the run lacks --instances 2 or more."), "{junit}");
-    let notes: Vec<&str> = printed.lines().filter(|line| line.starts_with("Not injected:")).collect();
+    let notes: Vec<&str> = printed
+        .lines()
+        .filter(|line| line.starts_with("Not injected:") || line.starts_with("Left for another run"))
+        .collect();
     for fault in lab_grader::ChaosFault::ALL {
-        assert!(notes.iter().any(|note| note.contains(&format!(" {},", fault.name()))), "{fault:?}: {printed}");
+        assert!(
+            notes.iter().any(|note| note.split([' ', ',', '.']).any(|word| word == fault.name())),
+            "{fault:?}: {printed}"
+        );
     }
 }
 

@@ -206,19 +206,24 @@ fn consume_commits_only_what_it_wrote() {
     assert_eq!(consumer.exit_code(), Some(130));
     output.read_to_end(&mut written).unwrap();
     let next = cli.committed("g") as usize;
-    assert!(next < 3000 && written == numbered(3..next), "{} bytes, offset {next}", written.len());
+    // What is still in the pipe may never be read, so it is not committed.
+    assert!(
+        numbered(3..next).len() <= 100 && written.starts_with(&numbered(3..next)),
+        "{} bytes, offset {next}",
+        written.len()
+    );
     assert!(cli.ok("consume t --group g --exit", b"") == numbered(next..3000));
 
     // The reader closes the pipe, once while the consumer is writing and once while it is idle.
-    for command in ["consume t --group head", "consume t --from 2999"] {
+    for (command, taken) in [("consume t --group head", 150), ("consume t --from 2999", 100)] {
         let mut consumer = cli.start(command);
-        consumer.0.stdout.take().unwrap().read_exact(&mut [0; 100]).unwrap();
+        consumer.0.stdout.take().unwrap().read_exact(&mut vec![0; taken]).unwrap();
         assert_eq!(consumer.exit_code(), Some(0));
     }
     let group = cli.feed("groups describe head --json", b"");
     let group: Value = serde_json::from_slice(&group.stdout).unwrap_or_default();
     assert_eq!(group["members"].as_array().map_or(0, Vec::len), 0, "the consumer has left its group");
-    assert!(group["partitions"][0]["committed"].as_i64().unwrap_or(0) < 3000);
+    assert!(group["partitions"][0]["committed"].as_i64().unwrap_or(0) <= 1);
 }
 
 #[test]

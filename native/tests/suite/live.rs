@@ -168,7 +168,10 @@ fn attach_shows_a_cluster_by_asking() {
 
     // A group with its member and committed offset.
     let group = ["consume", "orders", "--group", "billing", "--from", "earliest", "--bootstrap"];
-    let consumer = Running::start(&[&group[..], &[&cluster.bootstrap()]].concat());
+    // Records in a pipe that nobody reads would not be committed.
+    let consumer = Running(
+        lab(&[&group[..], &[&cluster.bootstrap()]].concat()).stdout(std::process::Stdio::null()).spawn().unwrap(),
+    );
     page.until("the group", |page| {
         let group = page.view().groups().into_iter().find(|group| group.id == "billing")?;
         let reads = group.members.first()?.partitions.first()?.clone();

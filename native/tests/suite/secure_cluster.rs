@@ -79,7 +79,7 @@ fn a_secured_cluster_admits_its_owner_and_keeps_its_secrets() {
         cluster.log(1),
         cluster.log(101),
         read(dir.join("cluster.json")),
-        page::body(cluster.http_port(), "/metrics"),
+        get_as(&cluster, Some("metrics"), cluster.http_port(), "/metrics"),
         format!("{:?} {:?} {:?}", page.view(), page.sent, page.happened),
     ];
     let passwords = read(credentials.join("passwords.properties"));

@@ -63,8 +63,8 @@ pub(super) fn start(parser: Parser, safeguards: Safeguards, report: Arc<Mutex<Re
     let mut import = Import { parser, safeguards, sender, report, is_interrupted: is_interrupted.clone(), passed: 0 };
     thread::spawn(move || {
         let failure = import.run().err().map(|failure| match import.passed {
-            0 => failure.next("Nothing was sent."),
-            passed => failure.next(format!("The lines after line {passed} were not sent.")),
+            0 => failure.with_effect("Nothing was sent."),
+            passed => failure.with_effect(&format!("The lines after line {passed} were not sent.")),
         });
         import.report.lock().unwrap_or_else(PoisonError::into_inner).failure = failure;
     });

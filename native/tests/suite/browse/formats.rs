@@ -57,8 +57,11 @@ fn the_page_filters_and_commands_take_the_same_formats() {
         ..query(&topic, Seek::Oldest, "key == 25264643 and value.total.cents < 9")
     };
     let expected = [r#"25264643={"total":{"cents":5}}"#; 2];
-    assert_eq!(texts(&read_all(&browser, request.clone()).0), expected);
-    assert_eq!(printed_texts(&browser.shell(&browser.call(&request).command)), expected);
+    // The filter cannot test the record whose key is no Long, and both the page and the command say so.
+    let page = browser.call(&request);
+    assert_eq!((texts(&page.records), page.problems.len()), (expected.map(String::from).to_vec(), 1));
+    let command = format!("! {}", page.command);
+    assert_eq!(printed_texts(&browser.shell(&command)), expected);
     let misfit = browser.call(&GetRecord { topic: topic.clone(), offset: 2, formats, ..GetRecord::default() }).record;
     let key = misfit.key.unwrap();
     assert_eq!(
@@ -68,7 +71,7 @@ fn the_page_filters_and_commands_take_the_same_formats() {
 
     // An export restores the bytes, and an edit of it is either encoded or rejected.
     let export = format!("kafka-lab consume {topic} --count 1 --json --key-format long --bootstrap $B");
-    let produce = format!("kafka-lab produce {topic} --input json --bootstrap $B");
+    let produce = format!("kafka-lab produce {topic} --input json --if-sent send --bootstrap $B");
     browser.shell(&format!("{export} | {produce}; {export} | sed s/25264643/7/ | {produce} --key-format long"));
     let keys =
         browser.shell(&format!("kafka-lab consume {topic} --from 3 --exit --json --key-format hex --bootstrap $B"));
@@ -79,7 +82,7 @@ fn the_page_filters_and_commands_take_the_same_formats() {
     let stale = format!(r#"echo '{{"value":"stale","value_hex":"6869"}}' | {produce} --ignore text"#);
     assert_eq!(browser.shell(&format!("{stale}; kafka-lab consume {topic} --from 5 --exit --bootstrap $B")), "hi\n");
     let header = browser.try_shell(&format!(r#"echo '{{"value":"","headers":[["h","edited","ff"]]}}' | {produce}"#));
-    assert!(header.status.success() && lab::stderr(&header).contains("differs"), "{header:?}");
+    assert!(!header.status.success() && lab::stderr(&header).contains("differ"), "{header:?}");
     for (script, words) in [
         (format!("{export} | sed s/25264643/7/ | {produce}"), "pass --key-format"),
         (format!(r#"echo '{{"value":"edited","value_hex":"ff"}}' | {produce}"#), "--ignore text"),

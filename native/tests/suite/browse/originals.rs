@@ -98,7 +98,7 @@ fn a_key_is_not_split_between_partitions_unasked() {
     browser.assert_fails(&format!("{copy} {wide}"), &["3 partitions instead of 1", "--by-key"]);
     browser.assert_fails(&format!("{copy} {topic}"), &["every record twice"]);
     assert!(browser.shell(&format!("{copy} {wide} --by-key")).contains(&format!("{wide}-1")));
-    assert!(browser.shell(&format!("{copy} {wide} --keep-partitions")).contains(&format!("{wide}-0")));
+    assert!(browser.shell(&format!("{copy} {wide} --keep-partitions --if-sent send")).contains(&format!("{wide}-0")));
 
     browser.shell(&format!("kafka-lab topics alter {topic} -p 3 -b $B"));
     super::topics::until(&browser, &topic, |it| it.partitions.len() == 3);

@@ -14,7 +14,9 @@ use super::{Browser, lab, topics, unique};
 pub(crate) fn fill(browser: &Browser, topic: &str, records: impl IntoIterator<Item = Value>) {
     let lines: String = records.into_iter().map(|record| format!("{record}\n")).collect();
     std::fs::write(browser.dir.path().join("input"), lines).unwrap();
-    browser.shell(&format!("kafka-lab produce {topic} --input json --bootstrap $B < input"));
+    browser.shell(&format!(
+        "kafka-lab produce {topic} --input json --keep-timestamps --if-sent send --bootstrap $B < input"
+    ));
 }
 
 /// Follows a scan to its end. Returns the records and the number that were examined.
@@ -179,7 +181,8 @@ fn transactions_are_shown_with_their_outcomes() {
 
     let copy = browser.create("copy", 1, &[]);
     browser.shell(&browser.call(&Export { topic: topic.clone(), ..Export::default() }).command);
-    let output = browser.try_shell(&format!("kafka-lab produce {copy} --input json --bootstrap $B < {topic}.jsonl"));
+    let output = browser
+        .try_shell(&format!("kafka-lab produce {copy} --input json --if-open skip --bootstrap $B < {topic}.jsonl"));
     assert_eq!(lab::stderr(&output), "7 marker(s) and uncommitted record(s) were left out\n4 record(s) stored\n");
     assert_consume_knows_the_states(&browser, &topic);
 }

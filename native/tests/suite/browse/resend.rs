@@ -134,7 +134,7 @@ fn only_committed_matches_are_copied_with_their_bytes_and_partitions() {
 
     browser.shell(&browser.call(&EmptyTopic { topic: to.clone(), partition: None }).command);
     assert_eq!(topics::until(&browser, &to, |it| it.summary.records == Some(0)).partitions[2].start_offset, Some(1));
-    browser.shell(&format!("{0} --dry-run; {0}", request.command(&browser.connection())));
+    browser.shell(&format!("{0} --if-sent send --dry-run; {0} --if-sent send", request.command(&browser.connection())));
     assert_eq!(contents(&browser, &to), expected);
 
     let reason = |request: Resend| preview(&browser, &request).obstacles.pop().map(|it| it.reason).unwrap_or_default();
@@ -210,7 +210,7 @@ fn a_run_sends_nothing_on_a_guess() {
         ..request.clone()
     };
     assert_eq!(preview(&browser, &filtered(DataFormat::Long)).routes.records(), 1);
-    assert!(preview(&browser, &filtered(DataFormat::Int)).obstacles[0].reason.contains("Not Integer"));
+    browser.assert_rejects(&PreviewResend(filtered(DataFormat::Int)), 400, "Not Integer");
 
     let previewed = block_on(async {
         let config = ProducerConfig { transactional_id: Some(unique("t")), ..ProducerConfig::default() };

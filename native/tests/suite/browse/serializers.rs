@@ -131,6 +131,8 @@ fn only_the_schemas_of_a_topic_decode_its_records() {
             assert!(value.schema.is_some() == is_used && value.problem.is_none(), "{schemas:?}: {value:?}");
         }
         let command = browser.call(&request("8193")).command;
+        // The filter cannot test a record that is not decoded, so the command fails after it has printed the others.
+        let command = if schemas == Schemas::Any { command } else { format!("! {command}") };
         let offsets: Vec<_> =
             printed(&browser.shell(&command)).iter().map(|it| it["offset"].as_i64().unwrap()).collect();
         assert_eq!(offsets, expected, "{command}");
@@ -153,7 +155,7 @@ fn a_header_names_the_schema_in_place_of_a_prefix() {
     register(&browser, "t-value", "prefixed");
     let blob = rest(&browser, "POST subjects/blob/versions", &json!({ "schema": "\"bytes\"" }));
     let by_guid = format!("01{}", blob["guid"].as_str().unwrap().replace('-', ""));
-    let header = |part: &str, hex: &str| json!([format!("__{part}_schema_id"), "", hex]);
+    let header = |part: &str, hex: &str| json!([format!("__{part}_schema_id"), null, hex]);
     let (as_bytes, by_prefix) = (r#""\u0000\u0000\u0000\u0000\u0001\u000e""#, r#"{"prefixed":7}"#);
     let cases = [
         (json!([header("value", &by_guid)]), Ok(as_bytes)),

@@ -39,7 +39,10 @@ fn a_secured_cluster_keeps_its_schemas_when_it_is_killed() {
         "--config",
         "broker.heartbeat.interval.ms=300",
     ]);
-    let registry = |cluster: &Cluster| Registry::at(cluster.status()["schema_registry"].as_str().unwrap());
+    let password = std::fs::read_to_string(cluster.dir.path().join("credentials/registry.password")).unwrap();
+    let login = format!("//registry:{}@", password.trim());
+    let registry =
+        |cluster: &Cluster| Registry::at(&cluster.status()["schema_registry"].as_str().unwrap().replace("//", &login));
     assert_eq!(registry(&cluster).register("a", record("A", "")), 1);
     cluster.pids().into_iter().chain([cluster.supervisor_pid()]).for_each(|pid| signal(pid, "KILL"));
     cluster.restart();
@@ -64,8 +67,10 @@ fn commands_inside_dev_never_contact_an_inherited_registry() {
     let script = r#""$0" produce t --value-schema n.avsc --value 7 || echo no registry
         echo '{"value_hex":"000000000110"}' | "$0" produce t --input json
         "$0" consume t --exit --decode --bootstrap "$KAFKA_BOOTSTRAP_SERVERS" || echo no registry
-        "$0" consume t --exit --filter 'value == 9'"#;
-    for (options, expected) in [(&[][..], "no registry\nno registry\n"), (&["--schema-registry"], "7\n8\n")] {
+        "$0" consume t --exit --filter 'value == 9' || echo no registry"#;
+    for (options, expected) in
+        [(&[][..], "no registry\nno registry\nno registry\n"), (&["--schema-registry"], "7\n8\n")]
+    {
         let mut command =
             lab(&[&["dev", "--port", "0", "--topic", "t"], options, &["--", "sh", "-c", script]].concat());
         let program = std::path::absolute(command.get_program()).unwrap();
@@ -122,14 +127,14 @@ fn a_record_that_needs_an_unreachable_registry_is_neither_left_out_nor_committed
             "$0" consume t --exit $options --schema-registry-url http://{closed} || echo failed
         done
         echo '{{"value_hex":"000000006310"}}' | "$0" produce u --input json >&2
-        "$0" consume u --exit --filter value==8
+        "$0" consume u --exit --filter value==8 || echo failed
         "$0" consume t --exit --decode --group g"#
     );
     let mut command = lab(&["dev", "--port", "0", "--topic", "t", "--schema-registry", "--", "sh", "-c", &script]);
     let program = std::path::absolute(command.get_program()).unwrap();
     let output = command.arg(program).current_dir(dir.path()).output().unwrap();
-    let expected = "failed\n".repeat(5) + "7\n";
+    let expected = "failed\n".repeat(6) + "7\n";
     assert!(output.status.success() && output.stdout.ends_with(expected.as_bytes()), "{output:?}");
     assert_eq!(stderr(&output).matches("cannot use the Schema Registry").count(), 5, "{output:?}");
-    assert!(stderr(&output).contains("only its stored bytes: the topic uses no schema"), "{output:?}");
+    assert!(stderr(&output).contains("cannot test u-0 offset 0: the topic uses no schema"), "{output:?}");
 }
