@@ -133,7 +133,7 @@ impl Simulation {
         let grader = Grader::new(challenge, round, seed, WALL_MS);
         let mut cluster = grader.cluster();
         // The short delay of real clusters avoids a bug of kafka-python, which does not run here.
-        cluster.configs.insert("group.initial.rebalance.delay.ms", "0");
+        cluster.configs.insert("group.initial.rebalance.delay.ms".into(), "0".into());
         let copies = cluster.brokers.min(3);
         let mut scenario = format!("controllers=1\nbrokers={}\n", cluster.brokers);
         // As on one machine, a transaction's markers are then written before the program begins the next.

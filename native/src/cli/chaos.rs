@@ -13,11 +13,12 @@ use lab_grader::{
     Chaos, ChaosFault, Grader, Identity, Report, Schedule,
     report::{RoundReport, Verdict},
 };
+use lab_protocol::config::table::{self, Scope};
 use lab_server::metadata::topic_name;
 
 use self::input::{DEFAULT_TEMPLATE, InputArgs};
 use super::{
-    dev, duration_ms, print,
+    dev, duration_ms, pair, print, up,
     verdict::{self, Grading, ReportArgs},
 };
 use crate::{
@@ -29,6 +30,7 @@ use crate::{
 };
 
 const MAX_DURATION_MS: u64 = 3_600_000;
+const BROKERS: i64 = 3;
 const MAX_PARTITIONS: i32 = 100;
 const INTERNAL_TOPICS: [&str; 4] =
     ["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"];
@@ -41,6 +43,15 @@ pub(super) struct ChaosArgs {
     /// Create a topic, with three partitions unless given. May be repeated
     #[arg(long, value_name = "NAME[:PARTITIONS]", value_parser = dev::topic)]
     topic: Vec<(String, Option<i32>)>,
+    /// The number of replicas of each topic, on three brokers [default: 3]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=BROKERS))]
+    replication_factor: Option<u16>,
+    /// Set a config of each topic that the lab creates. May be repeated [default: min.insync.replicas=2]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = topic_config)]
+    topic_config: Vec<(String, String)>,
+    /// Set a broker property, as in Kafka's server.properties. May be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
+    config: Vec<(String, String)>,
     /// Feed records to this topic, and expect each once in the output. The program is then also killed and restarted
     #[arg(long, value_name = "TOPIC")]
     input: Option<String>,
@@ -99,6 +110,13 @@ fn identity(text: &str) -> Result<Identity, String> {
     }
 }
 
+fn topic_config(text: &str) -> Result<(String, String), String> {
+    let (name, value) = pair(text)?;
+    let key = table::key(Scope::Topic, &name).ok_or_else(|| format!("{name} is not a topic config"))?;
+    key.parse(&value)?;
+    Ok((name, value))
+}
+
 fn fault() -> impl TypedValueParser<Value = ChaosFault> {
     let names = ChaosFault::ALL.iter().map(|fault| fault.name());
     PossibleValuesParser::new(names).map(|name| name.parse().expect("it is one of the names"))
@@ -110,6 +128,17 @@ impl ChaosArgs {
             return Err("--for must be more than 0, and at most 1h".into());
         }
         self.check_topics()?;
+        let is_too_large = |value: &str| value.trim().parse::<i64>().is_ok_and(|factor| factor > BROKERS);
+        if let Some((key, _)) =
+            self.config.iter().find(|(key, value)| key.ends_with("replication.factor") && is_too_large(value))
+        {
+            return Err(format!("{key} must be at most {BROKERS}, which is the number of brokers"));
+        }
+        if !self.topic_config.is_empty() && self.topic.is_empty() && self.input.is_none() {
+            return Err(
+                "--topic-config applies to the topics that the lab creates, so it needs --topic or --input".into()
+            );
+        }
         if self.observe && self.identity == Identity::Value {
             return Err("--match value needs the lab's own IDs, so it cannot be used with --observe".into());
         }
@@ -179,6 +208,9 @@ impl ChaosArgs {
         let chaos = Chaos {
             duration_ms: self.duration,
             topics: self.topic.clone(),
+            replication_factor: self.replication_factor,
+            topic_configs: self.topic_config.iter().cloned().collect(),
+            broker_configs: self.config.clone(),
             input: self.input.clone(),
             outputs,
             dead_letters: self.dead_letter.clone(),
@@ -199,6 +231,7 @@ impl ChaosArgs {
 
 pub(super) fn run(args: ChaosArgs) -> Outcome {
     args.check().map_err(Failure::usage)?;
+    up::check_config(&args.config)?;
     if args.input.is_none() && (args.records.value != DEFAULT_TEMPLATE || args.identity != Identity::Key) {
         print::note("Without --input, --value and --match have no effect.");
     }

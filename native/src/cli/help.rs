@@ -96,6 +96,7 @@ const LAYOUTS: [Layout; 4] = [
         headings: &[
             ("Input", "topic input key value header observe"),
             ("Sinks", "output check dead-letter require match allow-duplicates"),
+            ("Cluster", "replication-factor topic-config config"),
             ("Faults", "for fault sequence instances seed runs no-shrink"),
             ("Reports", "json report junit"),
         ],

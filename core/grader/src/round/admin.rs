@@ -138,7 +138,7 @@ impl Lab {
         let mut topic = CreatableTopic {
             name: name.into(),
             num_partitions: partitions,
-            replication_factor: cluster.brokers as i16,
+            replication_factor: cluster.replication_factor as i16,
             configs: configs.collect(),
             assignments: Vec::new(),
         };

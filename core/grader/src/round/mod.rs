@@ -51,7 +51,9 @@ pub struct Cluster {
     pub brokers: u16,
     /// Broker settings, in addition to the driver's presets. They shorten waits, and leave everything that clients rely
     /// on at Kafka's defaults.
-    pub configs: SortedMap<&'static str, &'static str>,
+    pub configs: SortedMap<String, String>,
+    /// The replicas of each topic that the grader creates.
+    pub replication_factor: u16,
     /// Whether a Schema Registry runs beside the brokers.
     pub has_registry: bool,
 }
@@ -76,7 +78,8 @@ impl Cluster {
         if challenge.output.endpoint == Some(Endpoint::Table) {
             configs.insert("log.cleaner.backoff.ms", "100");
         }
-        Self { brokers, configs, has_registry: challenge.has_registry() }
+        let configs = configs.into_iter().map(|(key, value)| (key.into(), value.into())).collect();
+        Self { brokers, configs, replication_factor: brokers, has_registry: challenge.has_registry() }
     }
 
     fn broker_ids(&self) -> impl Iterator<Item = NodeId> + use<> {
@@ -99,8 +102,11 @@ impl Grader {
 
     pub fn chaos(chaos: &Chaos, seed: u64, wall_ms: i64) -> Self {
         let (challenge, round) = chaos.as_challenge();
+        let mut state = State::new(challenge, round, seed, wall_ms);
+        chaos.configure(&mut state.cluster);
+
         let chaos = chaos.clone();
-        Self::start(State::new(challenge, round, seed, wall_ms), |lab| chaos::run(lab, chaos))
+        Self::start(state, |lab| chaos::run(lab, chaos))
     }
 
     fn start<F: Future<Output = Result<(), String>> + 'static>(state: State, script: impl FnOnce(Lab) -> F) -> Self {

@@ -24,6 +24,7 @@ pub use self::{
     sinks::Sink,
 };
 use super::{
+    Cluster,
     state::{Arrival, Role, State, excerpt},
     tasks::Lab,
 };
@@ -48,6 +49,10 @@ pub struct Chaos {
     pub duration_ms: u64,
     /// The topics to create, each with its number of partitions.
     pub topics: Vec<(String, Option<i32>)>,
+    /// The replicas and the settings of those topics, and the settings of the brokers, where the user has chosen them.
+    pub replication_factor: Option<u16>,
+    pub topic_configs: BTreeMap<String, String>,
+    pub broker_configs: Vec<(String, String)>,
     pub input: Option<String>,
     /// The topics that the program writes its results to, including `dead_letters`.
     pub outputs: Vec<String>,
@@ -84,6 +89,16 @@ impl Chaos {
             ..Challenge::default()
         };
         (challenge, Round { name: "chaos".into(), title: "Survives seeded faults".into(), ..Round::default() })
+    }
+
+    pub(super) fn configure(&self, cluster: &mut Cluster) {
+        const DEFAULT_FACTOR: &str = "default.replication.factor";
+        // A topic that the program creates gets the same number of replicas.
+        cluster.configs.extend(self.replication_factor.map(|factor| (DEFAULT_FACTOR.into(), factor.to_string())));
+        cluster.configs.extend(self.broker_configs.iter().cloned());
+
+        let default = cluster.configs.get(DEFAULT_FACTOR).and_then(|factor| factor.parse().ok());
+        cluster.replication_factor = self.replication_factor.or(default).unwrap_or(cluster.brokers);
     }
 
     pub fn sinks(&self) -> Vec<Sink> {
@@ -126,7 +141,7 @@ pub(super) async fn run(lab: Lab, chaos: Chaos) -> Result<(), String> {
     lab.prepare().await?;
     let named = chaos.input.iter().chain(&chaos.outputs).map(|topic| (topic.clone(), None));
     for (topic, partitions) in chaos.topics.iter().cloned().chain(named) {
-        lab.create_topic(&topic, partitions.unwrap_or(DEFAULT_PARTITIONS), &BTreeMap::new()).await?;
+        lab.create_topic(&topic, partitions.unwrap_or(DEFAULT_PARTITIONS), &chaos.topic_configs).await?;
     }
     if chaos.feeds() {
         feed(&lab, &chaos).await?;

@@ -131,9 +131,13 @@ pub(in crate::round) async fn crash_leader(lab: &Lab, request: &Request) -> Resu
     lab.act(Action::Kill { node: leader }).await?;
     {
         let mut state = lab.state();
-        let text = format!("Broker {leader} was killed, and a follower became the leader.");
-        let fault = state.fault(Lane::Kafka, "Leader killed", text, records);
-        state.note(fault, "The new leader has only the records that it had replicated.");
+        let has_followers = state.cluster.replication_factor > 1;
+        let effect = if has_followers { "a follower became the leader" } else { "its partitions had no other replica" };
+        let fault =
+            state.fault(Lane::Kafka, "Leader killed", format!("Broker {leader} was killed, and {effect}."), records);
+        if has_followers {
+            state.note(fault, "The new leader has only the records that it had replicated.");
+        }
         if let Some(fault) = fault {
             state.events[fault].cause = cut;
         }
