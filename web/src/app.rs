@@ -12,7 +12,8 @@ use yew::prelude::*;
 
 use crate::{
     base::{
-        hooks::{use_animation_frame, use_fragment, use_keys, use_title},
+        frames::Frames,
+        hooks::{use_fragment, use_keys, use_title},
         route::{Browse, Document, SANDBOX, Section, release_notice, split_release, with_current_names},
     },
     pages::{
@@ -150,11 +151,7 @@ fn Cluster(props: &ClusterProps) -> Html {
         settings.apply();
         settings.store();
     });
-    {
-        let lab = lab.clone();
-        let tick = use_callback(lab, |elapsed, lab: &Lab| lab.tick(elapsed));
-        use_animation_frame(snapshot.is_animated, tick);
-    }
+    let on_frame = use_callback(lab.clone(), |elapsed, lab: &Lab| lab.tick(elapsed));
     {
         let (lab, ui, snapshot) = (lab.clone(), ui.clone(), (*snapshot).clone());
         use_keys(Callback::from(move |event| {
@@ -175,6 +172,7 @@ fn Cluster(props: &ClusterProps) -> Html {
     html! {
         <ContextProvider<Handles> context={handles}>
         <ContextProvider<Marked> context={Marked { picked, anomalies }}>
+            <Frames is_running={snapshot.is_animated} {on_frame} />
             <a class="skip" href="#cluster" onclick={Callback::from(skip)}>{ "Skip to the cluster" }</a>
             if is_home {
                 <Home snapshot={snapshot.clone()} />

@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 use crate::{
     app::{opening_partition, opening_scene},
-    base::hooks::{use_animation_frame, use_fragment},
+    base::{frames::Frames, hooks::use_fragment},
     pages::{
         embed::{EmbedPage, header},
         plain::PlainPage,
@@ -91,11 +91,11 @@ fn Player(PlayerProps { lab, span, embedding }: &PlayerProps) -> Html {
         let scene = clip.and_then(|clip| clip.scene).or_else(|| opening_scene(&snapshot, false));
         Ui { scene, ..Ui::new(partition.unwrap_or_default()) }
     });
-    let tick = use_callback(lab.clone(), |elapsed, lab: &Lab| lab.tick(elapsed));
-    use_animation_frame(snapshot.is_animated, tick);
+    let on_frame = use_callback(lab.clone(), |elapsed, lab: &Lab| lab.tick(elapsed));
     html! {
         <ContextProvider<Handles> context={Handles { lab: lab.clone(), choose: ui.dispatcher() }}>
         <ContextProvider<Marked> context={Marked { picked: None, anomalies: snapshot.anomalies.clone() }}>
+            <Frames is_running={snapshot.is_animated} {on_frame} />
             <EmbedPage snapshot={(*snapshot).clone()} ui={Rc::new((*ui).clone())} embedding={embedding.clone()} span={*span} problem={(*problem).clone()} />
         </ContextProvider<Marked>>
         </ContextProvider<Handles>>

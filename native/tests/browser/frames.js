@@ -18,7 +18,7 @@
     };
 
     const waitMs = (lastFrames.get(callback) ?? -Infinity) + INTERVAL_MS - performance.now();
-    if (waitMs > 0) delay(() => request(run), waitMs);
+    if (waitMs > 0 && !window.hasAllFrames) delay(() => request(run), waitMs);
     else request(run);
     return id;
   };

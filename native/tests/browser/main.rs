@@ -47,6 +47,7 @@ mod scenes;
 mod schemas;
 mod security;
 mod site;
+mod slow_device;
 mod stalled_group;
 mod still;
 mod subject;

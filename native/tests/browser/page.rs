@@ -432,6 +432,11 @@ impl Page {
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;
     }
 
+    /// Makes the page's processor `times` as slow.
+    pub(crate) async fn throttle(&self, times: u32) {
+        self.cdp("Emulation.setCPUThrottlingRate", json!({ "rate": times })).await;
+    }
+
     /// Returns the reasons why the browser would not install the page as an app.
     pub(crate) async fn install_errors(&self) -> Vec<String> {
         let response = self.cdp("Page.getInstallabilityErrors", json!({})).await;

@@ -1,53 +1,12 @@
-//! Hooks that acquire and release browser resources: animation frames, media queries, window width, element size and
-//! key events.
-
-use std::{cell::RefCell, rc::Rc};
+//! Hooks that acquire and release browser resources: media queries, window width, element size and key events.
 
 use gloo::events::{EventListener, EventListenerOptions};
 use wasm_bindgen::{JsCast, closure::Closure};
 use web_sys::{Element, HtmlElement, ResizeObserver};
 use yew::prelude::*;
 
-/// The maximum elapsed time that is reported for one animation frame. Without it, playback would jump far ahead when a
-/// hidden browser tab becomes visible again.
-const LONGEST_FRAME_MS: f64 = 250.0;
 /// Below this width the top bar has its narrow form.
 const PHONE_PX: f64 = 900.0;
-
-type FrameClosure = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
-
-/// A hook that calls `on_frame` once per browser animation frame while `running` is true. The callback receives the
-/// milliseconds since the previous frame, capped at `LONGEST_FRAME_MS`.
-#[hook]
-pub(crate) fn use_animation_frame(running: bool, on_frame: Callback<f64>) {
-    use_effect_with((running, on_frame), |(running, on_frame)| {
-        let handle = Rc::new(RefCell::new(None::<i32>));
-        let closure: FrameClosure = Rc::default();
-        if *running {
-            let (again, next, on_frame) = (Rc::clone(&closure), Rc::clone(&handle), on_frame.clone());
-            let mut last = None::<f64>;
-            *closure.borrow_mut() = Some(Closure::new(move |now: f64| {
-                let elapsed = last.map_or(0.0, |last| now - last).clamp(0.0, LONGEST_FRAME_MS);
-                last = Some(now);
-                *next.borrow_mut() = request(&again);
-                on_frame.emit(elapsed);
-            }));
-            *handle.borrow_mut() = request(&closure);
-        }
-        move || {
-            if let (Some(id), Some(window)) = (handle.borrow_mut().take(), web_sys::window()) {
-                let _ = window.cancel_animation_frame(id);
-            }
-            // Drop the closure in a later task, because this cleanup may run inside the closure itself.
-            gloo::timers::callback::Timeout::new(0, move || drop(closure.borrow_mut().take())).forget();
-        }
-    });
-}
-
-fn request(closure: &FrameClosure) -> Option<i32> {
-    let closure = closure.borrow();
-    web_sys::window()?.request_animation_frame(closure.as_ref()?.as_ref().unchecked_ref()).ok()
-}
 
 /// A hook that returns the URL's fragment as `read` gives it, and renders again when it changes.
 #[hook]

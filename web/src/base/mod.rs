@@ -2,6 +2,7 @@
 
 pub(crate) mod file;
 pub(crate) mod focus;
+pub(crate) mod frames;
 pub(crate) mod hooks;
 pub(crate) mod icon;
 pub(crate) mod lenient;
