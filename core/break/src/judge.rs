@@ -4,24 +4,28 @@ use lab_common::{order::Order, sorted::SortedMap, time::Time};
 use lab_history::{Anomaly, Checker, Kind, Operation, Position, RecordId, Sink};
 use lab_runtime::trace::{Event, EventKind};
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantArray};
 
 use crate::run::partition;
 
 /// A longer time without an acknowledgement counts as blocked.
 pub(crate) const MAX_PAUSE_MS: u64 = 30_000;
+/// A consumer that takes longer to resume after its recovery counts as blocked.
+const MAX_RESUME_MS: u64 = 120_000;
 /// The records of a row before the first harmed one, and in all.
 const SHOWN_BEFORE: u64 = 2;
 const SHOWN: usize = 7;
 
 /// The kinds of harm, the worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, IntoStaticStr, VariantArray)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum HarmKind {
     Lost,
     Duplicated,
     Reordered,
     AbortedRead,
-    /// Sends have failed or have waited too long, or a consumer cannot start.
+    /// Sends have failed or have waited too long, or a consumer does not resume in time.
     Blocked,
 }
 
@@ -53,7 +57,7 @@ pub struct Measures {
     pub failed_sends: u64,
     /// The median time from `send` to its acknowledgement, before the first fault.
     pub ack_ms: u64,
-    /// The longest time between two acknowledgements.
+    /// The longest time between two acknowledgements, or the time that a consumer took to resume.
     pub pause_ms: u64,
 }
 
@@ -172,8 +176,8 @@ fn ack_ms(events: &[Event], sent_at: &[Time], first_fault: Time) -> u64 {
     times.get(times.len() / 2).copied().unwrap_or_default()
 }
 
-/// Judges what the consumer has processed. No broker fails meanwhile, so a record is known by its offset.
-pub(crate) fn reads(events: &[Event], end: Time) -> Measures {
+/// Judges what the consumer has processed. The log loses nothing meanwhile, so a record is known by its offset.
+pub(crate) fn reads(events: &[Event], last_step: Time, end: Time) -> Measures {
     let processing = |event: &Event| match event.kind {
         EventKind::RecordProcessed { offset, .. } => Some((offset, event.at)),
         _ => None,
@@ -221,16 +225,20 @@ pub(crate) fn reads(events: &[Event], end: Time) -> Measures {
     let arrived = Vec::from_iter(processed.iter().map(|(offset, _)| *offset as u64));
     let mut harms = harms(&checker, Place::Consumer, &arrived, &time);
 
-    if processed.is_empty() {
+    let resumed = processed.iter().map(|(_, at)| *at).find(|at| *at >= last_step);
+    let pause_ms = resumed.map_or(0, |at| at.ms_since(last_step));
+    if resumed.is_none() || pause_ms > MAX_RESUME_MS {
+        let done = processed.iter().filter(|(_, at)| *at < last_step).count() as u64;
+        let at = resumed.unwrap_or(end);
         harms.push(Harm {
             kind: HarmKind::Blocked,
             place: Place::Consumer,
-            records: written,
-            at: end,
+            records: written.saturating_sub(done),
+            at,
             rows: Vec::new(),
         });
     }
-    Measures { harms, ..Measures::default() }
+    Measures { harms, pause_ms, ..Measures::default() }
 }
 
 /// Groups the checker's anomalies by their kind. `arrived` has the records' numbers in their order of arrival.

@@ -14,6 +14,10 @@ mod narrative;
 mod repair;
 mod report;
 mod search;
+mod verdict;
+
+pub mod link;
+pub mod shown;
 pub mod text;
 
 pub use self::{
@@ -21,5 +25,6 @@ pub use self::{
     plan::{MAX_FAULTS, Plan},
     report::{Change, Finding, NarrativeLine, Repair, Report},
     run::SEED,
-    search::search,
+    search::{Threads, search},
+    verdict::{Edit, Verdict, edits, gap_name, is_name},
 };

@@ -35,6 +35,8 @@ pub(crate) fn narrate(run: &Run, end: Time, ending: String) -> Result<Vec<Narrat
 
     // The latest effects lead to the end.
     effects.order_by_key(|line| line.at);
+    // Two narratives can each tell the same event, such as the end of a rebalance.
+    effects.dedup_by(|a, b| a.at == b.at && a.text.split(' ').take(3).eq(b.text.split(' ').take(3)));
     let mut lines = Vec::from_iter(run.steps.iter().filter(|step| step.at <= end).cloned());
     lines.extend(effects.split_off(effects.len().saturating_sub(MAX_EFFECTS)));
     lines.order_by_key(|line| line.at);

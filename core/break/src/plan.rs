@@ -2,12 +2,14 @@
 
 use lab_settings::{Key, Origin, Settings, Value, Word};
 
-use crate::{Place, scenario::number};
+use crate::{
+    Place,
+    scenario::{OUTAGE_DAYS, number},
+};
 
 /// The faults of the longest plan.
 pub const MAX_FAULTS: u32 = 3;
-/// A longer retention is not simulated, because few outages last that long.
-pub(crate) const SHORT_RETENTION_MS: i64 = 86_400_000;
+const DAY_MS: i64 = 86_400_000;
 /// A `linger.ms` with which two batches reach the leader within one round trip of its followers.
 pub(crate) const CRASH_LINGER_MS: i64 = 5;
 
@@ -18,6 +20,8 @@ pub struct Plan {
     /// The same as the subject of a sentence, such as "One broker crash".
     pub subject: &'static str,
     pub faults: u32,
+    /// The fault of `kafka-lab chaos` that does the same to a real program.
+    pub(crate) chaos: Option<&'static str>,
     /// Whether a team sees this only now and then, unlike a restart or a crash.
     pub(crate) is_rare: bool,
     /// Where the plan looks for harm.
@@ -25,11 +29,9 @@ pub struct Plan {
     pub(crate) needs: Need,
     /// The statements that it adds to the scenario.
     pub(crate) setup: &'static str,
-    /// The limit on the producer's `linger.ms`. A plan that needs batches in quick succession has one, because the
-    /// search's few records never fill a batch.
-    pub(crate) max_linger_ms: i64,
+    pub(crate) shape: Shape,
     pub(crate) steps: &'static [Step],
-    /// The time by which everything has recovered.
+    /// The time by which everything has recovered, before the plan is stretched.
     pub(crate) ends_ms: u64,
 }
 
@@ -45,6 +47,26 @@ pub(crate) enum When {
     AfterCommit,
     /// This many milliseconds after the previous step.
     Later(u64),
+    /// At this time, plus the wait that the plan's [`Shape`] takes from the settings.
+    Stretched(u64),
+}
+
+/// How a plan's run depends on the settings beyond their values. `scenario.rs` has the rules.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shape {
+    Plain,
+    /// Its group has no committed offsets.
+    NewGroup,
+    /// It needs batches in quick succession, and the search's few records never fill one.
+    QuickBatches,
+    /// It lasts until the session of a crashed consumer has expired.
+    Session,
+    /// It lasts as long as the consumer needs for a full poll.
+    FullPoll,
+    /// It stands for days, so the retentions are scaled.
+    Outage,
+    /// It waits until the followers have left the ISR.
+    LoneLeader,
 }
 
 /// A precondition that the settings must meet for a plan to apply.
@@ -56,9 +78,10 @@ pub(crate) enum Need {
     Racks,
     FewOffsetReplicas,
     Transactions,
+    /// Records or offsets that expire within the outage.
     ShortRetention,
-    /// Nothing, but only this plan has a group without committed offsets.
-    NewGroup,
+    /// A poll that is larger than the backlog of `slow-consumer`.
+    LargePoll,
 }
 
 impl Plan {
@@ -68,29 +91,38 @@ impl Plan {
 
     pub(crate) fn applies_to(&self, settings: &Settings) -> bool {
         match self.needs {
-            Need::Nothing | Need::NewGroup => true,
+            Need::Nothing => true,
             Need::OtherBrokers => number(settings, Key::Brokers) > 1,
             Need::Followers => number(settings, Key::ReplicationFactor) > 1,
             Need::Racks => number(settings, Key::Racks) > 0 && settings.get(Key::Racks).origin != Origin::Assumed,
-            Need::FewOffsetReplicas => number(settings, Key::OffsetsReplicationFactor) < 3,
+            // With one replica, the failed disk may also take the records, which `disk-loss` reports.
+            Need::FewOffsetReplicas => {
+                number(settings, Key::OffsetsReplicationFactor) < 3 && number(settings, Key::ReplicationFactor) > 1
+            }
             Need::Transactions => settings.get(Key::Transactions).value == Value::Word(Word::True),
-            Need::ShortRetention => (0..SHORT_RETENTION_MS).contains(&number(settings, Key::RetentionMs)),
+            Need::ShortRetention => {
+                let retentions =
+                    [number(settings, Key::RetentionMs), number(settings, Key::OffsetsRetentionMinutes) * 60_000];
+                retentions.iter().any(|ms| (0..OUTAGE_DAYS * DAY_MS).contains(ms))
+            }
+            Need::LargePoll => settings.get(Key::MaxPollRecords).value > Key::MaxPollRecords.recommended(),
         }
     }
 }
 
-use When::{AfterAppends, AfterCommit, At, Later};
+use When::{AfterAppends, AfterCommit, At, Later, Stretched};
 
 const WRITING: Plan = Plan {
     name: "",
     summary: "",
     subject: "",
     faults: 1,
+    chaos: None,
     is_rare: false,
     place: Place::Log,
     needs: Need::Nothing,
     setup: "",
-    max_linger_ms: i64::MAX,
+    shape: Shape::Plain,
     steps: &[],
     ends_ms: 0,
 };
@@ -102,11 +134,12 @@ const CUT_OFF_FOLLOWERS: Step =
 const BACKLOG: Step = (At(12_000), "producer P1 send orders count=30", "The producer sends 30 records in a burst.");
 
 /// The plans, those with fewer faults first, and then the routine ones.
-pub(crate) static PLANS: [Plan; 19] = [
+pub(crate) static PLANS: [Plan; 21] = [
     Plan {
         name: "broker-restart",
         summary: "the leader is restarted",
         subject: "One clean restart",
+        chaos: Some("leader-crash"),
         steps: &[
             (At(10_000), "stop LEADER", "The leader, broker LEADER, shuts down cleanly."),
             (At(50_000), "start LEADER", "Broker LEADER starts again."),
@@ -118,7 +151,8 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "broker-crash",
         summary: "the leader crashes",
         subject: "One broker crash",
-        max_linger_ms: CRASH_LINGER_MS,
+        chaos: Some("leader-crash"),
+        shape: Shape::QuickBatches,
         // The second record reaches the leader between two fetches of its followers.
         steps: &[
             (At(10_000), "", ""),
@@ -133,6 +167,7 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "lost-response",
         summary: "a response is lost",
         subject: "One lost response",
+        chaos: Some("lost-response"),
         steps: &[
             (At(10_000), "cut LEADER P1 one-way", "The leader's responses no longer reach the producer."),
             (At(11_000), "reset LEADER P1; heal", "The connection is reset, and the network works again."),
@@ -144,7 +179,8 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "new-group",
         summary: "a new group starts late",
         subject: "A new consumer group",
-        needs: Need::NewGroup,
+        chaos: Some("new-partitions"),
+        shape: Shape::NewGroup,
         setup: "A.runs=later",
         steps: &[(At(10_000), "start A", "Consumer A starts.")],
         ends_ms: 25_000,
@@ -164,6 +200,7 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "consumer-restart",
         summary: "the consumer is restarted",
         subject: "One consumer restart",
+        chaos: Some("restart"),
         steps: &[
             BACKLOG,
             (At(14_000), "stop A", "Consumer A shuts down cleanly."),
@@ -176,14 +213,18 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "consumer-crash",
         summary: "the consumer crashes",
         subject: "One consumer crash",
+        shape: Shape::Session,
+        chaos: Some("crash-before-output"),
         steps: &[BACKLOG, (At(14_000), "kill A", "Consumer A crashes."), (At(16_000), "start A", "Consumer A starts.")],
-        ends_ms: 80_000,
+        ends_ms: 35_000,
         ..READING
     },
     Plan {
         name: "crash-after-commit",
         summary: "the consumer crashes just after a commit",
         subject: "A crash just after a commit",
+        shape: Shape::Session,
+        chaos: Some("crash-before-output"),
         // A consumer that is never idle has a record in progress whenever a timer commits.
         steps: &[
             (At(10_000), "consumer A processing 900", "Consumer A now needs 900 ms for a record."),
@@ -191,7 +232,7 @@ pub(crate) static PLANS: [Plan; 19] = [
             (AfterCommit, "kill A", "Consumer A crashes."),
             (Later(2000), "start A; consumer A processing 100", "Consumer A starts again."),
         ],
-        ends_ms: 80_000,
+        ends_ms: 35_000,
         ..READING
     },
     Plan {
@@ -207,9 +248,25 @@ pub(crate) static PLANS: [Plan; 19] = [
         ..READING
     },
     Plan {
+        name: "full-poll",
+        summary: "a backlog fills a whole poll",
+        subject: "A full poll",
+        needs: Need::LargePoll,
+        shape: Shape::FullPoll,
+        steps: &[
+            (At(10_000), "stop A", "Consumer A shuts down cleanly."),
+            (At(11_000), "producer P1 send orders count=BACKLOG", "The producer sends BACKLOG records in a burst."),
+            (At(14_000), "start A", "Consumer A starts, and gets the backlog in one poll."),
+            (Stretched(22_000), "consumer A processing 1", "Consumer A now needs only 1 ms for a record."),
+        ],
+        ends_ms: 45_000,
+        ..READING
+    },
+    Plan {
         name: "leader-isolated",
         summary: "the leader is cut off from the cluster",
         subject: "An isolated leader",
+        chaos: Some("leader-crash"),
         is_rare: true,
         needs: Need::OtherBrokers,
         steps: &[
@@ -250,22 +307,24 @@ pub(crate) static PLANS: [Plan; 19] = [
     },
     Plan {
         name: "long-outage",
-        summary: "the consumer is down for longer than the retention",
+        summary: "the consumer is down for three days",
         subject: "A long consumer outage",
         is_rare: true,
         needs: Need::ShortRetention,
-        setup: "log.retention.check.interval.ms=5000, segment.ms=5000",
+        shape: Shape::Outage,
+        setup: "log.retention.check.interval.ms=1000, offsets.retention.check.interval.ms=1000, segment.ms=2000",
         steps: &[
-            (At(12_000), "stop A", "Consumer A shuts down cleanly."),
-            (At(70_000), "start A", "Consumer A starts."),
+            (At(12_000), "stop A", "Consumer A shuts down cleanly. From here on, a minute stands for a day."),
+            (At(196_000), "start A", "Consumer A starts."),
         ],
-        ends_ms: 100_000,
+        ends_ms: 230_000,
         ..READING
     },
     Plan {
         name: "slow-handover",
         summary: "a slow link, then a restart",
         subject: "A restart behind a slow link",
+        chaos: Some("retriable-error"),
         faults: 2,
         steps: &[
             (At(9000), "slow LEADER P1 700", "The link between the producer and the leader becomes slow."),
@@ -279,6 +338,7 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "lone-leader-crash",
         summary: "the followers are cut off, then the leader crashes",
         subject: "The crash of the last in-sync replica",
+        shape: Shape::LoneLeader,
         faults: 2,
         is_rare: true,
         needs: Need::Followers,
@@ -295,6 +355,7 @@ pub(crate) static PLANS: [Plan; 19] = [
         name: "lone-leader-disk",
         summary: "the followers are cut off, then the leader's disk fails",
         subject: "The failed disk of the last in-sync replica",
+        shape: Shape::LoneLeader,
         faults: 2,
         is_rare: true,
         needs: Need::Followers,
@@ -305,6 +366,22 @@ pub(crate) static PLANS: [Plan; 19] = [
             (At(75_000), "disk-replace LEADER; start LEADER", "Broker LEADER starts with an empty disk."),
         ],
         ends_ms: 90_000,
+        ..WRITING
+    },
+    Plan {
+        name: "stale-replica",
+        summary: "a follower is down, then the other replicas stop, and it returns first",
+        subject: "A stale replica that returns first",
+        faults: 2,
+        is_rare: true,
+        needs: Need::Followers,
+        steps: &[
+            (At(10_000), "stop STALE", "A follower, broker STALE, shuts down, and misses the next records."),
+            (At(20_000), "stop FRESH", "The other replicas shut down too."),
+            (At(25_000), "start STALE", "Broker STALE starts first."),
+            (At(32_000), "start FRESH", "The other replicas start again."),
+        ],
+        ends_ms: 50_000,
         ..WRITING
     },
     Plan {

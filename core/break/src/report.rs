@@ -25,6 +25,8 @@ pub struct Report {
 pub struct Finding {
     /// The name of its [`Plan`].
     pub plan: String,
+    /// The indexes of the subjects that have this harm and this repair. The run is that of the first.
+    pub subjects: Vec<usize>,
     pub harm: Harm,
     pub measures: Measures,
     /// With the seed [`SEED`](crate::SEED), this replays it.
@@ -42,7 +44,7 @@ pub struct NarrativeLine {
     pub is_action: bool,
 }
 
-/// The fewest changes that remove a finding, and add none under any plan.
+/// The fewest changes that remove a finding, and make no plan end worse.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repair {
     pub changes: Vec<Change>,
@@ -62,6 +64,11 @@ pub struct Change {
 }
 
 impl Finding {
+    /// Returns the name by which a user accepts it, such as `new-group:lost`.
+    pub fn name(&self) -> String {
+        format!("{}:{}", self.plan, <&str>::from(self.harm.kind))
+    }
+
     pub fn plan(&self) -> &'static Plan {
         Plan::named(&self.plan).expect("a finding comes from a plan")
     }

@@ -8,12 +8,14 @@ use lab_runtime::{
     trace::{Event, EventKind},
     view::{Action, ClusterView},
 };
+use lab_settings::Settings;
 use lab_sim::sim::{Scenario, World, read_action_in};
 
 use crate::{
     NarrativeLine, Place, Plan,
     judge::{self, Measures},
     plan::When,
+    scenario,
 };
 
 /// The seed of every run, so that equal settings give equal findings.
@@ -27,6 +29,8 @@ const MAX_AIM_MS: u64 = 10_000;
 const DRAIN_MS: u64 = 8000;
 /// A world keeps only its latest events, so they are read at this interval.
 const SLICE_MS: u64 = 1000;
+/// The most records that one action can send.
+const MAX_BURST: i64 = 1000;
 const READ_LOG: &str = "kafka-console-consumer --topic orders --partition 0 --offset earliest --timeout-ms 1000 \
     --formatter-property print.offset=true";
 
@@ -36,6 +40,7 @@ pub(crate) struct Run {
     /// The plan's steps, as the narrative tells them.
     pub steps: Vec<NarrativeLine>,
     pub measures: Measures,
+    pub end: Time,
 }
 
 pub(crate) fn partition() -> TopicPartition {
@@ -63,26 +68,27 @@ pub(crate) fn advance(world: &mut World, end: Time, observe: &mut dyn FnMut(&Eve
     Ok(())
 }
 
-pub(crate) fn run(settings: &str, plan: &Plan) -> Result<Run, String> {
-    let (accidents, steps) = aim(settings, plan)?;
-    let scenario = format!("{settings}{accidents}");
+/// Runs `plan` on `start`, which is the scenario of `settings`.
+pub(crate) fn run(start: &str, settings: &Settings, plan: &Plan) -> Result<Run, String> {
+    let (accidents, steps) = aim(start, settings, plan)?;
+    let scenario = format!("{start}{accidents}");
 
     let mut world = world(&scenario)?;
     let mut events = Vec::new();
-    let end = Time::from_ms(plan.ends_ms);
+    let end = Time::from_ms(plan.ends_ms + scenario::stretch_ms(settings, plan));
     let mut keep = |event: &Event| events.extend(judge::is_evidence(event).then(|| event.clone()));
     advance(&mut world, if plan.place == Place::Log { end.plus_ms(DRAIN_MS) } else { end }, &mut keep)?;
 
     let measures = match plan.place {
         Place::Log => judge::writes(&events, &read_log(&mut world)?, steps[0].at, end),
-        Place::Consumer => judge::reads(&events, end),
+        Place::Consumer => judge::reads(&events, steps[steps.len() - 1].at, end),
     };
-    Ok(Run { scenario, steps, measures })
+    Ok(Run { scenario, steps, measures, end })
 }
 
 /// Returns the plan's faults as scenario lines and as narrative lines. A repair can move the leader, so each scenario
 /// is first run to find the node that has each role.
-fn aim(scenario: &str, plan: &Plan) -> Result<(String, Vec<NarrativeLine>), String> {
+fn aim(scenario: &str, settings: &Settings, plan: &Plan) -> Result<(String, Vec<NarrativeLine>), String> {
     let mut scout = world(scenario)?;
     advance(&mut scout, Time::from_ms(SETTLED_MS), &mut |_| ())?;
     let view = scout.view();
@@ -96,6 +102,7 @@ fn aim(scenario: &str, plan: &Plan) -> Result<(String, Vec<NarrativeLine>), Stri
     for (index, (when, actions, sentence)) in plan.steps.iter().enumerate() {
         at = match when {
             When::At(ms) => Time::from_ms(*ms),
+            When::Stretched(ms) => Time::from_ms(ms + scenario::stretch_ms(settings, plan)),
             When::Later(ms) => at.plus_ms(*ms),
             When::AfterAppends(count) => wait_for(
                 &mut scout,
@@ -108,11 +115,14 @@ fn aim(scenario: &str, plan: &Plan) -> Result<(String, Vec<NarrativeLine>), Stri
             }
         };
 
-        let actions = with_roles(actions, &view)?;
+        let backlog = scenario::backlog(settings);
+        let sentence = sentence.replace("BACKLOG", &backlog.to_string());
+        let actions = with_roles(&with_backlog(actions, backlog), &view)?;
         if Some(index) < last_aimed {
             scout.run_until(at);
             for action in &actions {
-                scout.act(&read_action_in(action, &view)?)?;
+                // A consumer that its settings have stopped rejects the action, as it will in the run itself.
+                let _ = scout.act(&read_action_in(action, &view)?);
             }
             // A step without actions only marks the time from which events count.
             seen = if actions.is_empty() { scout.events().len() } else { seen };
@@ -121,7 +131,7 @@ fn aim(scenario: &str, plan: &Plan) -> Result<(String, Vec<NarrativeLine>), Stri
         if !actions.is_empty() {
             accidents += &format!(", accident \"{}\" at={}", actions.join("; "), at.as_ms());
         }
-        lines.extend(with_roles(sentence, &view)?.pop().map(|text| NarrativeLine { at, text, is_action: true }));
+        lines.extend(with_roles(&sentence, &view)?.pop().map(|text| NarrativeLine { at, text, is_action: true }));
     }
     Ok((accidents, lines))
 }
@@ -136,6 +146,16 @@ fn wait_for(scout: &mut World, seen: usize, count: usize, matches: fn(&EventKind
         found >= count
     };
     scout.run_until_event(is_last, limit).map_or(limit, |event| Time::from_ms(event.at.as_ms() + 1))
+}
+
+/// Repeats an action that sends the backlog, until it has sent that many `records`.
+fn with_backlog(action: &str, records: i64) -> String {
+    if !action.contains("BACKLOG") {
+        return action.into();
+    }
+
+    let bursts = (0..records).step_by(MAX_BURST as usize).map(|sent| (records - sent).min(MAX_BURST));
+    Vec::from_iter(bursts.map(|count| action.replace("BACKLOG", &count.to_string()))).join("; ")
 }
 
 /// Writes each of `actions` once for every node that has its role.
@@ -155,7 +175,10 @@ fn with_roles(actions: &str, view: &ClusterView) -> Result<Vec<String>, String> 
 
     let offsets = view.headline().into_iter().find(|it| it.partition.name.topic == "__consumer_offsets");
 
+    let stale = partition.replicas.iter().copied().find(|id| *id != leader);
     let roles = [
+        ("STALE", Vec::from_iter(stale)),
+        ("FRESH", Vec::from_iter(partition.replicas.iter().copied().filter(|id| Some(*id) != stale))),
         ("COORDINATOR", Vec::from_iter(offsets.map(|it| NodeId(it.partition.leader)))),
         ("FOLLOWERS", Vec::from_iter(partition.replicas.iter().copied().filter(|id| *id != leader))),
         ("OTHERS", Vec::from_iter(view.nodes.iter().map(|node| node.id).filter(|id| *id != leader))),

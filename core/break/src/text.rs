@@ -1,12 +1,12 @@
 //! The sentences of a report, which the page and the command share.
 
 use lab_common::text::{count, tenths};
-use lab_settings::{Key, Origin, Part, Reading, Setting, Settings, Value, Word};
+use lab_settings::{Client, Key, Origin, Reading, Settings, Value, Word};
 
 use crate::{
-    Change, Finding, Harm, HarmKind, Measures, Place, Report,
-    plan::{CRASH_LINGER_MS, SHORT_RETENTION_MS},
-    scenario::{SCALED_RETENTION_MS, is, number},
+    Finding, Harm, HarmKind, Measures, Place, Plan, Report, Verdict,
+    plan::Shape,
+    scenario::{is, number},
 };
 
 /// The heading of a report's limits.
@@ -22,7 +22,10 @@ pub fn title(Finding { harm, measures, .. }: &Finding) -> String {
         (HarmKind::Duplicated, Place::Consumer) => format!("{records} processed twice"),
         (HarmKind::Reordered, _) => "Records out of order".into(),
         (HarmKind::AbortedRead, _) => format!("{} processed", count(harm.records, "aborted record")),
-        (HarmKind::Blocked, Place::Consumer) => "The consumer cannot start".into(),
+        (HarmKind::Blocked, Place::Consumer) if measures.pause_ms > 0 => {
+            format!("Processing stopped for {} s", measures.pause_ms / 1000)
+        }
+        (HarmKind::Blocked, Place::Consumer) => "The consumer processes nothing".into(),
         (HarmKind::Blocked, _) if measures.failed_sends > 0 => {
             format!("{} failed", count(measures.failed_sends, "send"))
         }
@@ -46,7 +49,10 @@ pub fn headline(finding: &Finding) -> String {
         (HarmKind::Duplicated, Place::Consumer) => format!("has {records} processed twice"),
         (HarmKind::Reordered, _) => "reorders records".into(),
         (HarmKind::AbortedRead, _) => "reaches the consumer".into(),
-        (HarmKind::Blocked, Place::Consumer) => "cannot start".into(),
+        (HarmKind::Blocked, Place::Consumer) if finding.measures.pause_ms > 0 => {
+            format!("stops processing for {} s", finding.measures.pause_ms / 1000)
+        }
+        (HarmKind::Blocked, Place::Consumer) => "gets no record processed".into(),
         (HarmKind::Blocked, _) if finding.measures.failed_sends > 0 => "makes sends fail".into(),
         (HarmKind::Blocked, _) => "blocks all writes".into(),
     };
@@ -54,7 +60,7 @@ pub fn headline(finding: &Finding) -> String {
 }
 
 /// Returns the last sentence of a narrative.
-pub(crate) fn ending(harm: &Harm, measures: &Measures, settings: &Settings) -> String {
+pub(crate) fn ending(plan: &Plan, harm: &Harm, measures: &Measures, settings: &Settings) -> String {
     let records = count(harm.records, "record");
     let is_one = harm.records == 1;
     let [are, them] = if is_one { ["is", "it"] } else { ["are", "them"] };
@@ -67,22 +73,40 @@ pub(crate) fn ending(harm: &Harm, measures: &Measures, settings: &Settings) -> S
             let has_followers = number(settings, Key::ReplicationFactor) > 1;
             let cause = if number(settings, Key::Acks) == 1 && has_followers {
                 " With acks=1, the leader acknowledges a record before its followers have it."
+            } else if plan.name == "stale-replica" && is(settings, Key::UncleanLeaderElection, Word::True) {
+                " The unclean election made the stale replica the leader, and the others truncated their logs to match it."
             } else {
                 ""
             };
             format!("{records} {are} missing from the log, and the producer saw no error.{cause}")
         }
-        (HarmKind::Lost, Place::Consumer) => format!("The group has moved past {records} that it never processed."),
+        (HarmKind::Lost, Place::Consumer) => {
+            let cause = match settings.get(Key::Commit).value {
+                _ if plan.shape != Shape::Session => "",
+                Value::Word(Word::Background) => " The background commit covered a record that was still in progress.",
+                _ => " The consumer had committed their offsets before it processed them.",
+            };
+            format!("The group has moved past {records} that it never processed.{cause}")
+        }
         (HarmKind::Duplicated, Place::Log) => {
             let cause = without_idempotence(settings, "the broker cannot recognize a retry");
             format!("The producer has sent {records} again, and the log now has {them} twice.{cause}")
         }
-        (HarmKind::Duplicated, Place::Consumer) => format!("The consumer has processed {records} a second time."),
+        (HarmKind::Duplicated, Place::Consumer) => {
+            let cause = if plan.shape == Shape::Outage { " Its committed offsets had expired." } else { "" };
+            format!("The consumer has processed {records} a second time.{cause}")
+        }
         (HarmKind::Reordered, _) => {
             let cause = without_idempotence(settings, "the broker does not check the order");
             format!("A retried record has reached the log after one that was sent later.{cause}")
         }
         (HarmKind::AbortedRead, _) => format!("The consumer has processed {records} of aborted transactions."),
+        (HarmKind::Blocked, Place::Consumer) if measures.pause_ms > 0 => {
+            format!(
+                "The consumer has waited {} for its partition, until the session of the crashed one expired.",
+                tenths(measures.pause_ms)
+            )
+        }
         (HarmKind::Blocked, Place::Consumer) => format!("The consumer has processed none of {records}."),
         (HarmKind::Blocked, _) if measures.failed_sends > 0 => {
             format!("The producer has reported {} to the application.", count(measures.failed_sends, "failed send"))
@@ -114,7 +138,7 @@ pub(crate) fn repaired_ending(harm: &Harm) -> &'static str {
         (HarmKind::Duplicated, Place::Consumer) => "With the change, the consumer processes no record twice.",
         (HarmKind::Reordered, _) => "With the change, the log has the records in the order of sending.",
         (HarmKind::AbortedRead, _) => "With the change, the consumer sees only committed records.",
-        (HarmKind::Blocked, Place::Consumer) => "With the change, the consumer starts.",
+        (HarmKind::Blocked, Place::Consumer) => "With the change, the consumer resumes within two minutes.",
         (HarmKind::Blocked, Place::Log) => "With the change, no send fails, and none waits for 30 s.",
     }
 }
@@ -138,6 +162,10 @@ pub fn comparison(finding: &Finding) -> Vec<(&'static str, [String; 2])> {
     let kinds = [finding.harm.kind].into_iter().chain(others);
     let mut rows = Vec::from_iter(kinds.map(|kind| (label(kind), both(&|it| it.records(kind).to_string()))));
 
+    if finding.harm.kind == HarmKind::Blocked && finding.harm.place == Place::Consumer && finding.measures.pause_ms > 0
+    {
+        rows.push(("Time to resume", both(&|it| tenths(it.pause_ms))));
+    }
     if finding.harm.place == Place::Log {
         rows.push(("Time to acknowledge", both(&|it| format!("{} ms", it.ack_ms))));
         rows.push(("Longest pause in writes", both(&|it| tenths(it.pause_ms))));
@@ -147,24 +175,31 @@ pub fn comparison(finding: &Finding) -> Vec<(&'static str, [String; 2])> {
     rows
 }
 
-/// Returns the sentences that qualify the times of a [`comparison`].
-pub fn times(finding: &Finding, settings: &Settings) -> String {
-    match finding.plan().max_linger_ms {
-        limit if limit < number(settings, Key::LingerMs) => {
-            format!("Times are simulated, here with linger.ms={limit}, as if your batches filled up that quickly.")
-        }
-        _ => "Times are simulated.".into(),
+/// Returns the verdict of a complete search without findings, and what it leaves open.
+pub fn without_findings(reading: &Reading, report: &Report, verdict: Verdict) -> [String; 2] {
+    let plans = count(report.plans, "fault plan");
+    if verdict == Verdict::Incomplete {
+        return [
+            "No verdict, because some lines were not checked".into(),
+            format!(
+                "In {plans}, the other settings did no worse than the recommended ones. The unchecked lines could change that."
+            ),
+        ];
     }
-}
 
-/// Returns the verdict of a complete search without findings.
-pub fn nothing_found(report: &Report) -> [String; 2] {
+    // `DefaultErrorHandler` has `FixedBackOff(0, 9)`, and its recoverer only logs the record.
+    let has_listener =
+        reading.sources.iter().any(|it| it.client == Some(Client::Spring) && it.part == lab_settings::Part::Consumer);
+    let spring = if has_listener {
+        " Spring's default error handler, for example, skips a record after ten attempts."
+    } else {
+        ""
+    };
     [
         format!("No weak setting found with up to {}", count(report.max_faults, "fault")),
         format!(
-            "In {}, your settings did no worse than the recommended ones. This does not show that they are safe: the lab did \
-             not run your code, or try every sequence of faults.",
-            count(report.plans, "fault plan")
+            "In {plans}, your settings did no worse than the recommended ones. This does not show that they are safe: the lab \
+             did not check your code, or try every sequence of faults.{spring}"
         ),
     ]
 }
@@ -185,19 +220,6 @@ pub fn setting(key: Key, value: Value) -> String {
     }
 }
 
-/// Returns the old and the new line of a repair, in the spelling of the user's form.
-pub fn change(reading: &Reading, Change { key, from, to }: Change) -> [String; 2] {
-    let name = reading.spellings.iter().find(|(it, _)| *it == key).map(|(_, name)| name.as_str());
-    match (key, from) {
-        (Key::Commit, Value::Word(Word::Auto | Word::Background)) => {
-            let name = name.unwrap_or("enable.auto.commit");
-            [format!("{name}=true"), format!("{name}=false, and commit after processing")]
-        }
-        (Key::Commit | Key::Brokers | Key::Racks, _) => [from, to].map(|value| setting(key, value)),
-        _ => [from, to].map(|value| format!("{}={value}", name.unwrap_or(key.name()))),
-    }
-}
-
 /// Returns the sentence on the other findings that the repair of `finding` removes, if there are any.
 pub fn also_removes(report: &Report, finding: &Finding) -> Option<String> {
     let others = &finding.repair.as_ref()?.also_removes;
@@ -205,27 +227,14 @@ pub fn also_removes(report: &Report, finding: &Finding) -> Option<String> {
     (!titles.is_empty()).then(|| format!("It also removes {}.", titles.join(" and ")))
 }
 
-/// Returns the sentence on the pasted principal settings that no repair changes, if there are any. It leaves out
-/// [`automatic_commits`], which have their own.
-pub fn kept(report: &Report, settings: &Settings) -> Option<String> {
-    // Any setting may be the cause of a finding that has no repair.
-    let repairs = report.findings.iter().map(|finding| finding.repair.as_ref()).collect::<Option<Vec<_>>>()?;
-    let is_changed = |key| repairs.iter().flat_map(|repair| &repair.changes).any(|change| change.key == key);
-
-    let pasted = PRINCIPAL.iter().map(|key| settings.get(*key)).filter(|it| matches!(it.origin, Origin::Line { .. }));
-    let has_verdict = |key| key == Key::Commit && automatic_commits(report, settings).is_some();
-    let kept = pasted.filter(|it| !is_changed(it.key) && !has_verdict(it.key));
-    let kept = Vec::from_iter(kept.map(|it| setting(it.key, it.value)));
-    (!repairs.is_empty() && !kept.is_empty()).then(|| format!("No repair needs to change these: {}.", kept.join(", ")))
-}
-
 /// Returns the verdict on Java's automatic commits, if they cause no finding. Many users expect them to.
-pub fn automatic_commits(report: &Report, settings: &Settings) -> Option<String> {
+pub fn automatic_commits(reading: &Reading, report: &Report) -> Option<String> {
     // Any setting may be the cause of a finding that has no repair.
     let is_suspected = |finding: &Finding| {
         finding.repair.as_ref().is_none_or(|repair| repair.changes.iter().any(|change| change.key == Key::Commit))
     };
-    if !is(settings, Key::Commit, Word::Auto) || report.findings.iter().any(is_suspected) {
+    let is_automatic = reading.subjects.iter().any(|subject| is(&subject.settings, Key::Commit, Word::Auto));
+    if !is_automatic || report.findings.iter().any(is_suspected) {
         return None;
     }
 
@@ -238,72 +247,4 @@ pub fn automatic_commits(report: &Report, settings: &Settings) -> Option<String>
          {}, which also happens with manual commits.",
         headline(repeat)
     ))
-}
-
-/// Returns where a value comes from. `place` names a file's line.
-pub fn origin(settings: &Settings, origin: Origin, place: &dyn Fn(usize, usize) -> String) -> String {
-    match origin {
-        Origin::Line { file, line } => place(file, line),
-        Origin::Cluster => "the cluster".into(),
-        Origin::JavaDefault => "Java's default".into(),
-        Origin::SpringDefault => "Spring's default".into(),
-        Origin::LibrdkafkaDefault => "librdkafka's default".into(),
-        Origin::BrokerDefault => "Kafka's default".into(),
-        Origin::Because(key) => format!("because {}", setting(key, settings.get(key).value)),
-        Origin::Assumed => "assumed".into(),
-        Origin::Chosen => "your choice".into(),
-    }
-}
-
-/// The keys that decide most findings. They are shown even where they have their default, and can be chosen if assumed.
-pub const PRINCIPAL: [Key; 9] = [
-    Key::Acks,
-    Key::EnableIdempotence,
-    Key::AutoOffsetReset,
-    Key::Commit,
-    Key::IsolationLevel,
-    Key::ReplicationFactor,
-    Key::MinInsyncReplicas,
-    Key::UncleanLeaderElection,
-    Key::Brokers,
-];
-
-/// Returns the settings of `part` that are worth showing: the principal ones, and those that someone has set.
-pub fn shown(settings: &Settings, part: Part) -> Vec<Setting> {
-    let is_shown = |it: &&Setting| {
-        PRINCIPAL.contains(&it.key)
-            || matches!(it.origin, Origin::Line { .. } | Origin::Cluster | Origin::Chosen | Origin::Because(_))
-    };
-    settings.all().iter().filter(|it| it.key.part() == part).filter(is_shown).copied().collect()
-}
-
-/// Returns the principal settings that nothing pasted has decided.
-pub fn assumed(settings: &Settings) -> Vec<String> {
-    let assumed = PRINCIPAL.iter().map(|key| settings.get(*key)).filter(|it| it.origin == Origin::Assumed);
-    assumed.map(|it| setting(it.key, it.value)).collect()
-}
-
-/// Returns the sentences on how the runs differ from the user's system.
-pub fn simplifications(settings: &Settings) -> Vec<String> {
-    let mut all = vec![
-        "Each run has one partition on Kafka 4, and a record every 400 ms. The consumer processes each in 100 ms."
-            .to_owned(),
-        "Your producer runs with the recommended consumer, and your consumer with the recommended producer.".into(),
-    ];
-
-    if number(settings, Key::LingerMs) > CRASH_LINGER_MS {
-        all.push(format!(
-            "The plan that crashes the leader has linger.ms={CRASH_LINGER_MS}, as if your batches filled up that quickly."
-        ));
-    }
-    if (0..SHORT_RETENTION_MS).contains(&number(settings, Key::RetentionMs)) {
-        all.push(format!(
-            "A retention of under a day is scaled to {} s, and the outage with it.",
-            SCALED_RETENTION_MS / 1000
-        ));
-    }
-    if is(settings, Key::Transactions, Word::True) {
-        all.push("The producer uses transactions only in the plan that aborts one.".into());
-    }
-    all
 }

@@ -1,7 +1,7 @@
-//! Each weak setting gives its findings, with the repair that a Kafka engineer would expect.
+//! The details of findings: their repairs, their narratives and their scenarios.
 
-use lab_break::{Finding, HarmKind, Report, SEED, search, text};
-use lab_settings::{File, Key, Origin, Setting, Value, Word, read};
+use lab_break::{Finding, HarmKind, Report, SEED, Threads, search, shown, text};
+use lab_settings::{File, Key, Options, Origin, Setting, Value, Word, read};
 use lab_sim::sim::{Outcome, Scenario, World};
 
 const RECOMMENDED: &str = "acks=all\ngroup.id=a\nenable.auto.commit=false\nauto.offset.reset=earliest\n\
@@ -12,8 +12,8 @@ fn report(changes: &str, overrides: &[(Key, Value)], max_faults: u32) -> Report 
     let text = format!("{RECOMMENDED}\n{}", changes.replace(' ', "\n"));
     let overrides =
         Vec::from_iter(overrides.iter().map(|&(key, value)| Setting { key, value, origin: Origin::Chosen }));
-    let reading = read(&[File { name: "", text: &text }], &overrides).unwrap();
-    search(&reading.settings, max_faults, &mut |_| ()).unwrap()
+    let reading = read(&[File { name: "", text: &text }], &Options { overrides, ..Options::default() }).unwrap();
+    search(&reading.settings(), max_faults, None, &mut |_| ()).unwrap()
 }
 
 fn describe(findings: &[Finding]) -> Vec<String> {
@@ -22,12 +22,6 @@ fn describe(findings: &[Finding]) -> Vec<String> {
         format!("{:?} in {}: {}", finding.harm.kind, finding.plan, Vec::from_iter(changes).join(", "))
     };
     findings.iter().map(describe).collect()
-}
-
-fn check(rows: &[(&str, &[&str])]) {
-    for (changes, expected) in rows {
-        assert_eq!(describe(&report(changes, &[], 2).findings), *expected, "{changes}");
-    }
 }
 
 #[test]
@@ -42,54 +36,18 @@ fn the_recommended_settings_have_only_limits() {
 }
 
 #[test]
-fn weak_producers() {
-    let [duplicated, reordered] = ["Duplicated in broker-crash", "Reordered in slow-handover"]
-        .map(|finding| format!("{finding}: enable.idempotence=true"));
-    check(&[
-        ("acks=0", &["Lost in broker-restart: acks=all"]),
-        ("enable.idempotence=false", &[&duplicated, &reordered]),
-        ("enable.idempotence=false max.in.flight.requests.per.connection=1", &[&duplicated]),
-        ("request.timeout.ms=3000 delivery.timeout.ms=5000", &["Blocked in broker-crash: delivery.timeout.ms=120000"]),
-        ("retries=0", &["Blocked in broker-restart: retries=2147483647"]),
-    ]);
-}
-
-#[test]
-fn weak_topics() {
+fn one_replica_needs_two_changes_and_two_racks_need_a_third() {
     // Three replicas alone would still lose records once the leader is the last one in sync.
-    let [blocked, lost] = ["Blocked in broker-restart", "Lost in disk-loss"]
+    let expected = ["Blocked in broker-restart", "Lost in disk-loss"]
         .map(|it| format!("{it}: min.insync.replicas=2, replication.factor=3"));
-    check(&[
-        ("min.insync.replicas=1", &["Lost in lone-leader-disk: min.insync.replicas=2"]),
-        (
-            "min.insync.replicas=1 unclean.leader.election.enable=true",
-            &["Lost in lone-leader-crash: min.insync.replicas=2"],
-        ),
-        ("min.insync.replicas=3", &["Blocked in broker-restart: min.insync.replicas=2"]),
-        ("replication.factor=1 min.insync.replicas=1", &[&blocked, &lost]),
-        ("replication.factor=2", &["Blocked in broker-restart: replication.factor=3"]),
-    ]);
-
-    let one_replica = report("", &[(Key::OffsetsReplicationFactor, Value::Number(1))], 2);
-    assert_eq!(describe(&one_replica.findings), ["Duplicated in coordinator-disk: offsets.topic.replication.factor=3"]);
+    assert_eq!(describe(&report("replication.factor=1 min.insync.replicas=1", &[], 2).findings), expected);
 
     let two_racks = report("", &[(Key::Racks, Value::Number(2))], 1);
     assert_eq!(describe(&two_racks.findings), ["Blocked in rack-loss: 3 racks"]);
 }
 
 #[test]
-fn weak_consumers() {
-    check(&[
-        ("auto.offset.reset=latest", &["Lost in new-group: auto.offset.reset=earliest"]),
-        ("auto.offset.reset=none", &["Blocked in new-group: auto.offset.reset=earliest"]),
-        ("max.poll.interval.ms=30000", &["Duplicated in slow-consumer: max.poll.interval.ms=300000"]),
-        ("retention.ms=20000", &["Lost in long-outage: retention.ms=604800000"]),
-        (
-            "transactional.id=a isolation.level=read_uncommitted",
-            &["AbortedRead in aborted-transaction: isolation.level=read_committed"],
-        ),
-    ]);
-
+fn a_commit_that_precedes_processing_loses_records() {
     for (commit, plan) in [(Word::Before, "consumer-crash"), (Word::Background, "crash-after-commit")] {
         let report = report("", &[(Key::Commit, Value::Word(commit))], 1);
         assert_eq!(describe(&report.findings), [format!("Lost in {plan}: commits after processing")]);
@@ -106,14 +64,14 @@ fn a_crash_loses_a_record_whatever_the_linger() {
 
 #[test]
 fn only_a_run_with_a_shorter_linger_says_so() {
-    let settings = read(&[File { name: "", text: "acks=1\nlinger.ms=20" }], &[]).unwrap().settings;
-    let findings = search(&settings, 1, &mut |_| ()).unwrap().findings;
+    let reading = read(&[File { name: "", text: "acks=1\nlinger.ms=20" }], &Options::default()).unwrap();
+    let findings = search(&reading.settings(), 1, None, &mut |_| ()).unwrap().findings;
 
     assert!(findings.len() > 1 && findings[0].plan == "broker-crash", "{:?}", describe(&findings));
     for finding in findings {
         let is_shortened = finding.scenario.contains("linger.ms=5 ");
         assert_eq!(is_shortened, finding.plan == "broker-crash");
-        assert_eq!(text::times(&finding, &settings).contains("linger.ms=5"), is_shortened, "{}", finding.plan);
+        assert_eq!(shown::times(&reading, &finding).contains("linger.ms=5"), is_shortened, "{}", finding.plan);
     }
 }
 
@@ -166,10 +124,20 @@ fn a_finding_and_its_repair_replay_from_their_scenarios() {
 }
 
 #[test]
+fn the_order_of_the_runs_does_not_change_the_findings() {
+    let reading = read(&[File { name: "", text: "acks=0" }], &Options::default()).unwrap();
+    let backwards = |count: usize, job: &(dyn Fn(usize) + Sync)| (0..count).rev().for_each(job);
+    let [plain, threaded] =
+        [None, Some(&backwards as Threads)].map(|it| search(&reading.settings(), 1, it, &mut |_| ()).unwrap());
+    assert_eq!((plain.findings, plain.limits), (threaded.findings, threaded.limits));
+}
+
+#[test]
 fn a_finding_is_reported_before_the_search_ends() {
-    let reading = read(&[File { name: "", text: "acks=0" }], &[]).unwrap();
+    let reading = read(&[File { name: "", text: "acks=0" }], &Options::default()).unwrap();
     let mut first = None;
-    let report = search(&reading.settings, 1, &mut |it| first = first.or((!it.findings.is_empty()).then_some(it.runs)));
+    let report =
+        search(&reading.settings(), 1, None, &mut |it| first = first.or((!it.findings.is_empty()).then_some(it.runs)));
     assert_eq!(first, Some(2), "the user's run and the recommended one");
     assert!(report.unwrap().is_complete);
 }

@@ -1,141 +1,96 @@
-//! Gives each key that a pasted part leaves out the default of its client or broker.
+//! Gives each key that a client, topic or broker leaves out its default.
 
 use strum::VariantArray;
 
 use crate::{
-    Error, Key, Origin, Part, Settings, Value, Word,
-    draft::{Broker, Draft},
-    forms::Form,
+    Client, Error, Key, Origin, Part, Settings, Value, Word,
+    draft::Draft,
+    unit::{Trait, Unit},
 };
 
-pub(crate) fn complete(draft: &mut Draft) -> Result<Settings, Error> {
-    let mut settings = Settings::recommended();
+/// Sets the keys of a producer or a consumer.
+pub(crate) fn client(settings: &mut Settings, unit: &Unit, draft: &Draft) -> Result<(), Error> {
+    for &key in Key::VARIANTS.iter().filter(|key| key.part() == unit.part) {
+        let (value, origin) =
+            given(key, unit, draft).unwrap_or((unit.client.default(key), Origin::Default(unit.client)));
+        settings.set(key, value, origin);
+    }
+
+    if unit.part == Part::Consumer {
+        let (commit, origin) = commit(settings, unit, draft)?;
+        settings.set(Key::Commit, Value::Word(commit), origin);
+    }
+    Ok(())
+}
+
+/// Sets the keys of a topic and its brokers, of which either may be unknown.
+pub(crate) fn cluster(settings: &mut Settings, topic: Option<&Unit>, broker: Option<&Unit>, draft: &Draft) {
+    let units = || topic.into_iter().chain(broker);
     for &key in Key::VARIANTS {
-        let given = draft.given(key).map(|given| (given.value, given.origin));
-        if let Some((value, origin)) = given.or_else(|| default(key, draft)) {
+        let default = match (key, topic, broker) {
+            (Key::Brokers | Key::Racks, ..) => None,
+            // The topic inherits the value of its brokers, where it is often raised.
+            (Key::MinInsyncReplicas, Some(_), None) => Some((Value::Number(1), Origin::Assumed)),
+            (Key::MinInsyncReplicas | Key::ReplicationFactor, _, Some(_)) => {
+                Some((Value::Number(1), Origin::BrokerDefault))
+            }
+            (Key::ReplicationFactor, ..) => None,
+            (_, Some(_), _) if key.part() == Part::Topic => Some((key.recommended(), Origin::BrokerDefault)),
+            (.., Some(_)) if matches!(key.part(), Part::Topic | Part::Broker) => {
+                Some((key.recommended(), Origin::BrokerDefault))
+            }
+            _ => None,
+        };
+        if let Some((value, origin)) = units().find_map(|unit| given(key, unit, draft)).or(default) {
             settings.set(key, value, origin);
         }
     }
 
-    if let Some(form) = draft.form(Part::Consumer) {
-        let (commit, origin) = commit(&settings, draft, form)?;
-        settings.set(Key::Commit, Value::Word(commit), origin);
+    // Retention deletes nothing unless the policy includes `delete` (`UnifiedLog.deleteOldSegments`).
+    let policy = units().flat_map(|unit| &unit.traits).find(|it| matches!(it.0, Trait::Compacted(_)));
+    if let Some(&(Trait::Compacted(true), line)) = policy
+        && settings.get(Key::RetentionMs).value != Value::Number(-1)
+    {
+        settings.set(Key::RetentionMs, Value::Number(-1), draft.origin(line));
     }
-    if draft.form(Part::Broker).is_some() {
-        count_brokers(&mut settings, draft);
-        draft.note_at(None, "The brokers are simulated as Kafka 4, with KRaft and eligible leader replicas.");
-    }
-    Ok(settings)
-}
-
-fn default(key: Key, draft: &Draft) -> Option<(Value, Origin)> {
-    let form = draft.form_or_broker(key.part())?;
-    match key.part() {
-        Part::Topic | Part::Broker => cluster(key, draft),
-        _ if form == Form::Librdkafka => Some((librdkafka(key), Origin::LibrdkafkaDefault)),
-        // Spring Boot's KafkaProperties passes on only the keys that are set.
-        _ => Some((java(key), Origin::JavaDefault)),
+    for fact in units().flat_map(|unit| &unit.facts) {
+        settings.set(fact.key, fact.value, fact.origin);
     }
 }
 
-/// Returns the default of `ProducerConfig` or `ConsumerConfig` in Kafka 4.
-fn java(key: Key) -> Value {
-    match key {
-        Key::AutoOffsetReset => Value::Word(Word::Latest),
-        Key::IsolationLevel => Value::Word(Word::ReadUncommitted),
-        _ => key.recommended(),
-    }
-}
-
-/// Returns the default in librdkafka's CONFIGURATION.md.
-fn librdkafka(key: Key) -> Value {
-    match key {
-        Key::EnableIdempotence => Value::Word(Word::False),
-        Key::MaxInFlight | Key::BatchSize => Value::Number(1_000_000),
-        Key::DeliveryTimeoutMs => Value::Number(300_000),
-        Key::AutoOffsetReset => Value::Word(Word::Latest),
-        // There is no such setting: `rd_kafka_consumer_poll` returns one record.
-        Key::MaxPollRecords => Value::Number(1),
-        _ => key.recommended(),
-    }
-}
-
-/// Returns the default of a broker, or `None` if the recommended value remains as an assumption.
-fn cluster(key: Key, draft: &Draft) -> Option<(Value, Origin)> {
-    match key {
-        Key::Brokers | Key::Racks => None,
-        Key::ReplicationFactor => draft.form(Part::Broker).map(|_| (Value::Number(1), Origin::BrokerDefault)),
-        // The topic inherits the value of its brokers, where it is often raised.
-        Key::MinInsyncReplicas if draft.form(Part::Topic).is_some() => Some((Value::Number(1), Origin::Assumed)),
-        Key::MinInsyncReplicas => Some((Value::Number(1), Origin::BrokerDefault)),
-        _ => Some((key.recommended(), Origin::BrokerDefault)),
-    }
+/// Returns the value that a line of `unit` sets. An unknown value is assumed to be right, so it causes no finding.
+fn given(key: Key, unit: &Unit, draft: &Draft) -> Option<(Value, Origin)> {
+    let given = unit.given(key)?;
+    Some(given.value.map_or((key.recommended(), Origin::Assumed), |value| (value, draft.origin(given.pair.line))))
 }
 
 /// Decides when the consumer commits its offsets.
-fn commit(settings: &Settings, draft: &mut Draft, form: Form) -> Result<(Word, Origin), Error> {
-    let given = draft.given(Key::Commit);
-    let enabled_by = given.filter(|given| given.value == Value::Word(Word::True)).map(|given| given.origin);
+fn commit(settings: &Settings, unit: &Unit, draft: &Draft) -> Result<(Word, Origin), Error> {
+    let given = unit.given(Key::Commit);
+    let is_enabled = given.map(|given| given.value == Some(Value::Word(Word::True)));
+    let origin = given.map_or(Origin::Default(unit.client), |given| draft.origin(given.pair.line));
 
     // Since version 2.3, Spring's listener container turns `enable.auto.commit` off unless it is set, and commits
     // after the listener has returned (Spring for Apache Kafka, "Committing Offsets").
-    if form.is_spring() {
-        return match (enabled_by, draft.manual_ack) {
-            (Some(_), place @ Some(_)) => {
-                let text = "Spring does not start a listener with a manual `ack-mode` and `enable-auto-commit=true`. \
-                            Remove one of them.";
-                // `KafkaMessageListenerContainer.determineAutoCommit` checks this.
-                Err(Error { place, text: text.into() })
+    if unit.client == Client::Spring {
+        return match (is_enabled, unit.has(Trait::ManualAck)) {
+            // `KafkaMessageListenerContainer.determineAutoCommit` checks this.
+            (Some(true), Some(line)) => {
+                Err(draft.error(line, "A manual `ack-mode` contradicts `enable-auto-commit=true`. Remove one of them."))
             }
-            (Some(origin), None) => Ok((Word::Auto, origin)),
-            (None, place) => {
-                if place.is_some() {
-                    draft.note_at(place, "The listener is assumed to acknowledge each record after processing it.");
-                }
-                Ok((Word::After, Origin::SpringDefault))
-            }
+            (Some(true), None) => Ok((Word::Auto, origin)),
+            (_, Some(_)) => Ok((Word::After, Origin::Assumed)),
+            (_, None) => Ok((Word::After, Origin::Default(Client::Spring))),
         };
-    }
-
-    // Without automatic commits, only the application's code shows when it commits.
-    let by_application = (Word::After, Origin::Assumed);
-    if given.is_some() && enabled_by.is_none() {
-        return Ok(by_application);
-    }
-    if form != Form::Librdkafka {
-        return Ok((Word::Auto, enabled_by.unwrap_or(Origin::JavaDefault)));
     }
 
     // librdkafka commits stored offsets on a timer, which an interval of 0 disables. It stores an offset when it hands
     // the record to the application, unless `enable.auto.offset.store` is false (CONFIGURATION.md).
-    if draft.manual_store.is_some() || settings.get(Key::AutoCommitIntervalMs).value == Value::Number(0) {
-        return Ok(by_application);
+    let has_no_timer =
+        unit.client == Client::Librdkafka && settings.get(Key::AutoCommitIntervalMs).value == Value::Number(0);
+    if is_enabled == Some(false) || has_no_timer || unit.has(Trait::ManualStore).is_some() {
+        // Without automatic commits, only the application's code shows when it commits.
+        return Ok((Word::After, Origin::Assumed));
     }
-    Ok((Word::Background, enabled_by.unwrap_or(Origin::LibrdkafkaDefault)))
-}
-
-fn count_brokers(settings: &mut Settings, draft: &mut Draft) {
-    // A list of all brokers makes the files of single brokers redundant.
-    let has_list = draft.brokers.iter().any(|broker| broker.is_listed);
-    let brokers: Vec<&Broker> = draft.brokers.iter().filter(|broker| broker.is_listed == has_list).collect();
-    let count: i64 = brokers.iter().map(|broker| broker.count).sum();
-
-    // One `server.properties` does not show how many other brokers there are.
-    let is_counted = count > 1 || (has_list && count > 0);
-    if let Some(first) = brokers.first().filter(|_| is_counted) {
-        settings.set(Key::Brokers, Value::Number(count), first.origin);
-    }
-
-    let mut racks: Vec<&(String, Origin)> = Vec::new();
-    for rack in brokers.iter().filter_map(|broker| broker.rack.as_ref()) {
-        if !racks.iter().any(|other| other.0 == rack.0) {
-            racks.push(rack);
-        }
-    }
-
-    match racks.first() {
-        Some(&&(_, origin)) if is_counted => settings.set(Key::Racks, Value::Number(racks.len() as i64), origin),
-        None if !draft.has_unknown_racks => settings.set(Key::Racks, Value::Number(0), Origin::BrokerDefault),
-        _ => draft.note_at(None, "The brokers have racks, but the settings do not show how many."),
-    }
+    Ok((unit.client.automatic_commits(), origin))
 }

@@ -1,12 +1,13 @@
 //! Collects what the files say, before defaults and the clients' rules are applied.
-
-use strum::VariantArray;
+//!
+//! Lines are numbered from 1 through all files, and [`Draft::place`] gives the file of one.
 
 use crate::{
-    Error, Key, Note, Origin, Part, Value, Word,
-    forms::Form,
-    names::{self, Meaning, Name},
+    Client, Error, Gap, Key, Note, Origin, Part, Place, Setting, Value,
+    forms::{Form, spring},
+    names::{self, Meaning, Name, Safe},
     syntax::Pair,
+    unit::{Given, Trait, Unit},
     values,
 };
 
@@ -15,48 +16,21 @@ const MAX_LINE_NOTES: usize = 40;
 
 pub(crate) struct Draft {
     pub(crate) names: Vec<Name>,
-    given: Vec<Option<Given>>,
-    /// The form of each part that was pasted.
-    parts: [Option<Form>; 4],
-    pub(crate) brokers: Vec<Broker>,
-    /// The line that turns off librdkafka's `enable.auto.offset.store`.
-    pub(crate) manual_store: Option<(usize, usize)>,
-    /// The line that sets a manual `ack-mode` in Spring.
-    pub(crate) manual_ack: Option<(usize, usize)>,
-    /// Whether the brokers have racks whose number the files do not show.
-    pub(crate) has_unknown_racks: bool,
+    /// The library that the user has named.
+    pub(crate) client: Option<Client>,
+    pub(crate) units: Vec<Unit>,
+    /// Values of the whole cluster, as the description of an internal topic shows them.
+    pub(crate) facts: Vec<Setting>,
 
     pub(crate) forms: Vec<&'static str>,
     pub(crate) notes: Vec<Note>,
+    pub(crate) gaps: Vec<Gap>,
     pub(crate) not_simulated: Vec<&'static str>,
-    pub(crate) unused_lines: Vec<(usize, usize)>,
+    pub(crate) unused_lines: Vec<Place>,
 
-    file: usize,
-    /// The state of each line of the current file.
+    /// The number of lines before each file.
+    offsets: Vec<usize>,
     lines: Vec<LineState>,
-    /// Whether the current file has already described each part.
-    claimed: [bool; 4],
-}
-
-/// A value that a file sets.
-#[derive(Clone, Copy)]
-pub(crate) struct Given {
-    pub(crate) value: Value,
-    pub(crate) origin: Origin,
-    pub(crate) name: &'static str,
-    pub(crate) form: Form,
-    /// Decides between two names for the same key: the higher rank wins, wherever it stands.
-    pub(crate) rank: i64,
-}
-
-/// One or more brokers with the same configuration.
-pub(crate) struct Broker {
-    pub(crate) count: i64,
-    pub(crate) id: Option<String>,
-    pub(crate) rack: Option<(String, Origin)>,
-    pub(crate) origin: Origin,
-    /// Whether the file lists all brokers of the cluster, which a `server.properties` does not.
-    pub(crate) is_listed: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -67,94 +41,70 @@ pub(crate) enum LineState {
     Explained,
 }
 
-impl Default for Draft {
-    fn default() -> Self {
+impl Draft {
+    pub(crate) fn new(client: Option<Client>) -> Self {
         Self {
             names: names::all(),
-            given: vec![None; Key::VARIANTS.len()],
-            parts: [None; 4],
-            brokers: Vec::new(),
-            manual_store: None,
-            manual_ack: None,
-            has_unknown_racks: false,
+            client,
+            units: Vec::new(),
+            facts: Vec::new(),
             forms: Vec::new(),
             notes: Vec::new(),
+            gaps: Vec::new(),
             not_simulated: Vec::new(),
             unused_lines: Vec::new(),
-            file: 0,
-            lines: Vec::new(),
-            claimed: [false; 4],
+            offsets: Vec::new(),
+            lines: vec![LineState::Explained],
         }
     }
-}
 
-impl Draft {
-    pub(crate) fn start_file(&mut self, file: usize, lines: usize) {
-        self.file = file;
-        self.lines = vec![LineState::Unread; lines + 1];
-        self.claimed = [false; 4];
-    }
-
-    pub(crate) fn given(&self, key: Key) -> Option<Given> {
-        self.given[key as usize]
-    }
-
-    pub(crate) fn form(&self, part: Part) -> Option<Form> {
-        self.parts[part as usize]
-    }
-
-    /// Returns the form of `part`. A topic that was not pasted has that of the brokers, which supply its defaults.
-    pub(crate) fn form_or_broker(&self, part: Part) -> Option<Form> {
-        self.form(part).or(self.form(Part::Broker).filter(|_| part == Part::Topic))
+    /// Adds a file with this many `lines`, and returns the number of lines before it.
+    pub(crate) fn add_file(&mut self, lines: usize) -> usize {
+        let offset = self.lines.len() - 1;
+        self.offsets.push(offset);
+        self.lines.resize(offset + 1 + lines.max(1), LineState::Unread);
+        offset
     }
 
     pub(crate) fn find(&self, parts: &[Part], text: &str) -> Option<Name> {
         self.names.iter().find(|name| name.text == text && parts.contains(&name.part)).copied()
     }
 
-    /// Records that `part` was pasted in `form`. Returns false if it was already pasted for another client library,
-    /// whose defaults and rules would not fit.
-    pub(crate) fn mark(&mut self, part: Part, form: Form, line: usize) -> bool {
-        let first = *self.parts[part as usize].get_or_insert(form);
-        if (first == Form::Librdkafka) != (form == Form::Librdkafka) {
-            self.note_several(part, line);
-            return false;
-        }
-
-        if !self.forms.contains(&form.title()) {
-            self.forms.push(form.title());
-        }
-        true
+    /// Adds a topic or a broker, and returns its index.
+    pub(crate) fn begin(&mut self, part: Part, form: Form, line: usize) -> usize {
+        self.begin_client(part, form, Client::Java, line)
     }
 
-    /// Starts a complete description of `part`. Returns false if the file already had one, since the first is used.
-    pub(crate) fn claim(&mut self, part: Part, form: Form, line: usize) -> bool {
-        if self.claimed[part as usize] {
-            self.note_several(part, line);
-            return false;
-        }
-
-        self.claimed[part as usize] = true;
-        self.mark(part, form, line)
+    pub(crate) fn begin_client(&mut self, part: Part, form: Form, client: Client, line: usize) -> usize {
+        self.add_form(form.title(client));
+        self.units.push(Unit::new(part, form, client, line));
+        self.units.len() - 1
     }
 
-    /// Reads `pair`, whose key is one of Kafka's names for one of `parts`, or else is unused.
-    pub(crate) fn put(&mut self, form: Form, parts: &[Part], pair: &Pair, rank: i64) -> Result<(), Error> {
-        let name = self.find(parts, &pair.key).filter(|name| form == Form::Librdkafka || !names::is_alias(name.text));
-        let Some(name) = name else {
-            self.unknown(parts, pair);
-            return Ok(());
+    pub(crate) fn add_form(&mut self, title: &'static str) {
+        if !self.forms.contains(&title) {
+            self.forms.push(title);
+        }
+    }
+
+    pub(crate) fn put_all(&mut self, unit: usize, pairs: &[Pair]) -> Result<(), Error> {
+        pairs.iter().try_for_each(|pair| self.put(unit, pair, 0))
+    }
+
+    /// Reads `pair` into a unit. Its key is one of Kafka's names for that part, or else is unused.
+    pub(crate) fn put(&mut self, unit: usize, pair: &Pair, rank: i64) -> Result<(), Error> {
+        let Unit { part, client, .. } = self.units[unit];
+        self.units[unit].anchors.push(pair.clone());
+
+        let name = self.find(&[part], &pair.key);
+        let Some(name) = name.filter(|name| client == Client::Librdkafka || !names::is_alias(name.text)) else {
+            return self.unknown(&[part], client, pair);
         };
-        if !self.mark(name.part, form, pair.line) {
-            self.explain(pair.line);
-            return Ok(());
-        }
-
         match name.meaning {
-            Meaning::Key(key) => self.put_value(form, name.text, key, pair, rank, 1),
-            // A topic's value overrides the broker's, and `log.retention.ms` overrides its coarser forms.
-            Meaning::TopicDefault(key, unit) => self.put_value(form, name.text, key, pair, -unit, unit),
-            Meaning::NotSimulated => self.put_not_simulated(form, name.text, pair),
+            Meaning::Key(key) => self.put_value(unit, name.text, key, pair, rank, 1),
+            // `log.retention.ms` overrides its coarser forms.
+            Meaning::TopicDefault(key, scale) => self.put_value(unit, name.text, key, pair, -scale, scale),
+            Meaning::NotSimulated(safe) => self.put_not_simulated(unit, name.text, safe, pair),
             Meaning::Marker => {
                 self.unused(pair.line);
                 Ok(())
@@ -164,75 +114,116 @@ impl Draft {
 
     fn put_value(
         &mut self,
-        form: Form,
+        unit: usize,
         name: &'static str,
         key: Key,
         pair: &Pair,
         rank: i64,
-        unit: i64,
+        scale: i64,
     ) -> Result<(), Error> {
-        let line = pair.line;
-        self.explain(line);
-
-        // Only the presence of a transactional ID matters, so a placeholder without a default is enough.
-        let text = self.resolve(name, pair, form);
-        if text.starts_with(['"', '\'']) && key != Key::Transactions {
-            return Err(self.error(line, &format!("The quotes are part of the value of `{name}`. Remove them.")));
-        }
-        if values::is_unresolved(text) && key != Key::Transactions {
-            let problem = format!("`{name}` is a placeholder or an expression, whose value the lab cannot know");
-            if values::decides_findings(key) {
-                return Err(self.error(line, &format!("{problem}. Write the value in its place.")));
-            }
-            self.note(line, &format!("{problem}. The line was skipped."));
+        let Unit { form, client, .. } = self.units[unit];
+        self.explain(pair.line);
+        let old = self.units[unit].given(key).map(|old| (old.rank, old.value));
+        if old.is_some_and(|(old_rank, _)| old_rank > rank) {
             return Ok(());
         }
 
-        let mut origin = self.origin(line);
-        let value = match values::parse(key, text, form) {
-            Some(Value::Number(number)) => Value::Number(number.saturating_mul(unit).max(-1)),
-            Some(word) => word,
-            None if key == Key::AutoOffsetReset && text.starts_with("by_duration:") => {
-                self.add_not_simulated("auto.offset.reset=by_duration");
-                origin = Origin::Assumed;
-                Value::Word(Word::Earliest)
-            }
-            None => {
-                let advice = if text.contains('#') { " In properties, a comment needs its own line." } else { "" };
-                return Err(self.error(line, &format!("`{name}` must be {}.{advice}", values::expected(key, form))));
-            }
-        };
-
-        if let Some(old) = self.given(key) {
-            let ranks_compare = key.part() == Part::Topic || (old.form.is_spring() && form.is_spring());
-            if ranks_compare && old.rank > rank {
-                return Ok(());
-            }
-            if old.value != value && old.rank == rank {
-                self.note(line, &format!("`{name}` is set more than once. This line overrides the earlier value."));
-            }
+        let pair = Pair { value: self.resolve(name, pair, form).into(), ..pair.clone() };
+        // A topic with -1 replicas gets the brokers' default (KIP-464).
+        if key == Key::ReplicationFactor && pair.value == "-1" {
+            return Ok(());
         }
-        self.given[key as usize] = Some(Given { value, origin, name, form, rank });
+        let text = if form.is_spring() { spring::convert(key, &pair, rank) } else { pair.value.clone() };
+        let value = self.parse(name, key, &text, client, pair.line)?.map(|value| match value {
+            Value::Number(number) => Value::Number(number.saturating_mul(scale).max(-1)),
+            word => word,
+        });
+
+        if old.is_some_and(|(old_rank, old_value)| old_rank == rank && old_value != value) {
+            self.note(pair.line, &format!("`{name}` is set more than once. This line overrides the earlier value."));
+        }
+        self.units[unit].given[key as usize] = Some(Given { value, name, scale, rank, pair });
         Ok(())
     }
 
-    fn put_not_simulated(&mut self, form: Form, name: &'static str, pair: &Pair) -> Result<(), Error> {
-        self.explain(pair.line);
-        self.add_not_simulated(name);
-
-        if name == "enable.auto.offset.store" && form == Form::Librdkafka {
-            let stores = values::boolean(self.resolve(name, pair, form), form);
-            let stores = stores.ok_or_else(|| self.error(pair.line, &format!("`{name}` must be true or false.")))?;
-            self.manual_store = (stores == Word::False).then_some(self.place(pair.line));
+    /// Returns the value that `text` stands for, or `None` if the lab cannot run it.
+    fn parse(
+        &mut self,
+        name: &'static str,
+        key: Key,
+        text: &str,
+        client: Client,
+        line: usize,
+    ) -> Result<Option<Value>, Error> {
+        // Only the presence of a transactional ID matters, so a placeholder without a default is enough.
+        if key == Key::Transactions {
+            return Ok(values::parse(key, text, client));
         }
+        if text.starts_with(['"', '\'']) {
+            return Err(self.error(line, &format!("The quotes are part of the value of `{name}`. Remove them.")));
+        }
+
+        if values::is_unresolved(text) {
+            let problem = format!("`{name}` is a placeholder or an expression, whose value the lab cannot know.");
+            match values::decides_findings(key) {
+                true => self.gap(name, line, &format!("{problem} Write the value in its place.")),
+                false => self.note(line, &problem),
+            }
+            return Ok(None);
+        }
+        if key == Key::AutoOffsetReset && text.starts_with("by_duration:") {
+            self.gap(name, line, "`auto.offset.reset=by_duration` skips older records, and is not simulated.");
+            return Ok(None);
+        }
+
+        values::parse(key, text, client).map(Some).ok_or_else(|| {
+            let advice = match text {
+                _ if text.contains('#') => " In properties, a comment needs its own line.",
+                _ if values::parse(key, &text.to_ascii_lowercase(), client).is_some() => " Write it in lower case.",
+                _ => "",
+            };
+            self.error(line, &format!("`{name}` must be {}.{advice}", values::expected(key, client)))
+        })
+    }
+
+    fn put_not_simulated(&mut self, unit: usize, name: &'static str, safe: Safe, pair: &Pair) -> Result<(), Error> {
+        let Unit { form, client, .. } = self.units[unit];
+        self.explain(pair.line);
+        let text = self.resolve(name, pair, form).to_ascii_lowercase();
+
+        let found = match name {
+            "enable.auto.offset.store" if client == Client::Librdkafka => match values::boolean(&text, client) {
+                Some(stores) => (!stores).then_some(Trait::ManualStore),
+                None if values::is_unresolved(&text) => None,
+                None => return Err(self.error(pair.line, &format!("`{name}` must be true or false."))),
+            },
+            "group.protocol" => (text == "consumer").then_some(Trait::ConsumerProtocol),
+            "transaction.timeout.ms" => text.parse().ok().map(Trait::TransactionTimeout),
+            "cleanup.policy" | "log.cleanup.policy" => {
+                Some(Trait::Compacted(text.trim_matches(['[', ']']) == "compact"))
+            }
+            _ => None,
+        };
+        self.units[unit].traits.extend(found.map(|found| (found, pair.line)));
+        self.leave_out(name, safe, &text, pair.line);
         Ok(())
+    }
+
+    /// Lists a key as not simulated, and as a gap unless its value `text` is `safe`.
+    pub(crate) fn leave_out(&mut self, name: &'static str, safe: Safe, text: &str, line: usize) {
+        if !self.not_simulated.contains(&name) {
+            self.not_simulated.push(name);
+        }
+        if !safe.allows(text) {
+            self.gap(name, line, &format!("This value of `{name}` can harm records, and is not simulated."));
+        }
     }
 
     /// Returns the value of `pair`, or the default of its placeholder. The environment is never read.
     pub(crate) fn resolve<'a>(&mut self, name: &'static str, pair: &'a Pair, form: Form) -> &'a str {
         let mut text = pair.value.trim();
         // The limit keeps deeply nested placeholders from taking quadratic time.
-        for _ in 0..8 {
+        for _ in 0..values::MAX_PLACEHOLDER_DEPTH {
             let Some((_, Some(default))) = values::placeholder(text, form) else { break };
             text = default;
             self.note(pair.line, &format!("`{name}` is a placeholder, so its default was used."));
@@ -240,18 +231,31 @@ impl Draft {
         text
     }
 
-    fn unknown(&mut self, parts: &[Part], pair: &Pair) {
-        match names::nearest(&self.names, parts, &pair.key).filter(|&near| near != pair.key) {
+    /// Handles a key that none of `parts` has.
+    pub(crate) fn unknown(&mut self, parts: &[Part], client: Client, pair: &Pair) -> Result<(), Error> {
+        // A key that differs only in its case or punctuation may be valid in another tool.
+        let near = names::nearest(&self.names, parts, &pair.key);
+        match near.filter(|near| names::squash(near) != names::squash(&pair.key)) {
+            Some(near) if client == Client::Librdkafka => {
+                let text = format!("librdkafka does not start with an unknown key. Did you mean `{near}`?");
+                return Err(self.error(pair.line, &text));
+            }
             Some(near) => {
-                self.note(pair.line, &format!("This key is unknown, and has no effect. Did you mean `{near}`?"))
+                self.note(pair.line, &format!("This key is unknown, and has no effect. Did you mean `{near}`?"));
             }
             None => self.unused(pair.line),
         }
+        Ok(())
     }
 
-    pub(crate) fn add_not_simulated(&mut self, name: &'static str) {
-        if !self.not_simulated.contains(&name) {
-            self.not_simulated.push(name);
+    /// Handles a topic's key among a client's. The program may create its topic from it, so a weak value is a gap.
+    pub(crate) fn ignore_topic_key(&mut self, name: Name, pair: &Pair) {
+        let text = format!("A client ignores `{}`. It takes effect only on the topic or the brokers.", name.text);
+        match name.may_harm(&pair.value) {
+            true => {
+                self.gap(name.text, pair.line, &format!("{text} Give the topic's settings apart from the client's."))
+            }
+            false => self.note(pair.line, &text),
         }
     }
 
@@ -274,36 +278,40 @@ impl Draft {
     pub(crate) fn note(&mut self, line: usize, text: &str) {
         self.explain(line);
         if self.notes.len() < MAX_LINE_NOTES {
-            self.note_at(Some(self.place(line)), text);
+            self.note_at(self.place(line), text);
         } else {
             self.note_at(None, "More lines need a note than can be listed. Paste less at a time.");
         }
     }
 
-    pub(crate) fn note_at(&mut self, place: Option<(usize, usize)>, text: &str) {
+    pub(crate) fn note_at(&mut self, place: Option<Place>, text: &str) {
         let note = Note { place, text: text.into() };
         if !self.notes.contains(&note) {
             self.notes.push(note);
         }
     }
 
-    pub(crate) fn note_several(&mut self, part: Part, line: usize) {
-        let part: &str = part.into();
-        let text = format!("There are several {part}s. The first was used, so paste another alone to check it.");
-        if !self.notes.iter().any(|note| note.text == text) {
-            self.note(line, &text);
+    /// Records that `line` concerns `key` and could change the verdict, but is in no run.
+    pub(crate) fn gap(&mut self, key: &'static str, line: usize, text: &str) {
+        self.explain(line);
+        let gap = Gap { key, note: Note { place: self.place(line), text: text.into() } };
+        let has_space = self.gaps.len() < MAX_LINE_NOTES || self.gaps.iter().all(|other| other.key != key);
+        if has_space && !self.gaps.contains(&gap) {
+            self.gaps.push(gap);
         }
     }
 
-    pub(crate) fn place(&self, line: usize) -> (usize, usize) {
-        (self.file, line)
+    /// Returns the file of `line`, and its number there. Line 0 is in no file.
+    pub(crate) fn place(&self, line: usize) -> Option<Place> {
+        let file = self.offsets.iter().rposition(|offset| *offset < line)?;
+        Some((file, line - self.offsets[file]))
     }
 
     pub(crate) fn origin(&self, line: usize) -> Origin {
-        Origin::Line { file: self.file, line }
+        self.place(line).map_or(Origin::Assumed, |(file, line)| Origin::Line { file, line })
     }
 
     pub(crate) fn error(&self, line: usize, text: &str) -> Error {
-        Error { place: Some(self.place(line)), text: text.into() }
+        Error::new(self.place(line), text)
     }
 }

@@ -61,12 +61,15 @@ min.insync.replicas=2
 
 /// Each accepted form, with a description of one line.
 pub const FORMS: &[(&str, &str)] = &[
-    ("Java properties", "The properties of a producer, a consumer or a topic, such as acks=all."),
+    ("Properties", "The settings of a producer, a consumer or a topic, such as acks=all. Choose the client's library."),
     ("Broker properties", "A broker's server.properties. Add a file for each broker to count brokers and racks."),
-    ("Spring Boot", "application.yml, application.properties or SPRING_KAFKA_ variables."),
+    ("Spring Boot", "application.yml, application.properties or SPRING_KAFKA_ variables. Each profile is checked."),
     ("librdkafka", "The dictionary of confluent-kafka for Python or Go, or of node-rdkafka, or its properties."),
     ("Docker Compose", "A file whose brokers use the images of Apache, Confluent or Bitnami."),
     ("Strimzi", "A KafkaTopic, or a Kafka resource with its node pools."),
-    ("Topic description", "The output of kafka-topics --describe or kafka-configs --describe."),
+    (
+        "Topic description",
+        "The output of kafka-topics --describe or kafka-configs --describe, or a kafka-topics --create command.",
+    ),
     ("Client log", "The ProducerConfig values: or ConsumerConfig values: block that a Java client logs at its start."),
 ];

@@ -22,6 +22,7 @@ pub enum Key {
     EnableIdempotence,
     Retries,
     RetryBackoffMs,
+    RetryBackoffMaxMs,
     MaxInFlight,
     RequestTimeoutMs,
     DeliveryTimeoutMs,
@@ -49,6 +50,7 @@ pub enum Key {
     /// The number of racks over which the brokers are spread, or 0 if they have none.
     Racks,
     OffsetsReplicationFactor,
+    OffsetsRetentionMinutes,
     ReplicaLagTimeMaxMs,
 }
 
@@ -92,6 +94,16 @@ impl Key {
         self.row().2
     }
 
+    /// Whether it decides most findings. Such a key is shown even where it has its default, and can be chosen if assumed.
+    pub fn is_principal(self) -> bool {
+        use Key::*;
+        matches!(self, Acks | EnableIdempotence | AutoOffsetReset | Commit | IsolationLevel)
+            || matches!(
+                self,
+                ReplicationFactor | MinInsyncReplicas | UncleanLeaderElection | Brokers | OffsetsReplicationFactor
+            )
+    }
+
     fn row(self) -> (Part, &'static str, Value) {
         use Part::{Broker, Consumer, Producer, Topic};
         use Value::{Number as number, Word as word};
@@ -101,6 +113,7 @@ impl Key {
             Self::EnableIdempotence => (Producer, "enable.idempotence", word(Word::True)),
             Self::Retries => (Producer, "retries", number(i32::MAX.into())),
             Self::RetryBackoffMs => (Producer, "retry.backoff.ms", number(100)),
+            Self::RetryBackoffMaxMs => (Producer, "retry.backoff.max.ms", number(1000)),
             Self::MaxInFlight => (Producer, "max.in.flight.requests.per.connection", number(5)),
             Self::RequestTimeoutMs => (Producer, "request.timeout.ms", number(30_000)),
             Self::DeliveryTimeoutMs => (Producer, "delivery.timeout.ms", number(120_000)),
@@ -125,6 +138,7 @@ impl Key {
             Self::Brokers => (Broker, "brokers", number(3)),
             Self::Racks => (Broker, "racks", number(3)),
             Self::OffsetsReplicationFactor => (Broker, "offsets.topic.replication.factor", number(3)),
+            Self::OffsetsRetentionMinutes => (Broker, "offsets.retention.minutes", number(10_080)),
             Self::ReplicaLagTimeMaxMs => (Broker, "replica.lag.time.max.ms", number(30_000)),
         }
     }

@@ -3,7 +3,7 @@
 use lab_common::spelling;
 use strum::VariantArray;
 
-use crate::{Key, Part};
+use crate::{Client, Key, Part, Value, Word, values};
 
 /// The setting that a known configuration name refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,10 +11,19 @@ pub(crate) enum Meaning {
     Key(Key),
     /// A broker's default for a topic's key, in a unit that is this many times the key's.
     TopicDefault(Key, i64),
-    /// A key that could change a finding.
-    NotSimulated,
+    /// A key that bears on the records' safety, but is in no run.
+    NotSimulated(Safe),
     /// A key that only shows which part is configured.
     Marker,
+}
+
+/// The values of a key that is not simulated with which the verdict holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Safe {
+    Always,
+    Only(&'static str),
+    AtLeast(i64),
+    AtMost(i64),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -42,14 +51,22 @@ const TOPIC_DEFAULTS: &[(&str, Key, i64)] = &[
     ("log.retention.hours", Key::RetentionMs, 3_600_000),
 ];
 
-const NOT_SIMULATED: &[(Part, &str)] = &[
-    (Part::Producer, "max.block.ms buffer.memory transaction.timeout.ms partitioner.class partitioner.ignore.keys"),
-    (Part::Producer, "queue.buffering.max.messages queue.buffering.max.kbytes enable.gapless.guarantee"),
-    (Part::Consumer, "enable.auto.offset.store auto.commit.enable group.protocol group.instance.id"),
-    (Part::Topic, "cleanup.policy retention.bytes flush.messages flush.ms message.format.version"),
-    (Part::Broker, "log.cleanup.policy log.retention.bytes log.flush.interval.messages log.flush.interval.ms"),
-    (Part::Broker, "offsets.retention.minutes controlled.shutdown.enable broker.session.timeout.ms"),
-    (Part::Broker, "transaction.state.log.replication.factor transaction.state.log.min.isr"),
+const NOT_SIMULATED: &[(Part, Safe, &str)] = &[
+    // These decide how much traffic a producer can hold, or how it spreads over partitions. The runs have little, and one.
+    (Part::Producer, Safe::Always, "max.block.ms buffer.memory partitioner.class partitioner.ignore.keys"),
+    (Part::Producer, Safe::Always, "queue.buffering.max.messages queue.buffering.max.kbytes"),
+    (Part::Producer, Safe::Always, "transaction.timeout.ms enable.gapless.guarantee"),
+    (Part::Producer, Safe::AtMost(60_000), "socket.timeout.ms"),
+    (Part::Consumer, Safe::Always, "enable.auto.offset.store auto.commit.enable group.protocol group.instance.id"),
+    (Part::Topic, Safe::Always, "cleanup.policy flush.messages flush.ms message.format.version"),
+    (Part::Broker, Safe::Always, "log.cleanup.policy log.flush.interval.messages log.flush.interval.ms"),
+    // How soon a limit on the size deletes unread records depends on the traffic.
+    (Part::Topic, Safe::Only("-1"), "retention.bytes"),
+    (Part::Broker, Safe::Only("-1"), "log.retention.bytes"),
+    (Part::Broker, Safe::Only("true"), "controlled.shutdown.enable"),
+    (Part::Broker, Safe::AtMost(18_000), "broker.session.timeout.ms"),
+    (Part::Broker, Safe::AtLeast(3), "transaction.state.log.replication.factor"),
+    (Part::Broker, Safe::AtLeast(2), "transaction.state.log.min.isr"),
 ];
 
 const MARKERS: &[(Part, &str)] = &[
@@ -83,10 +100,11 @@ pub(crate) fn all() -> Vec<Name> {
     for &(text, key, unit) in TOPIC_DEFAULTS {
         add(text, Part::Broker, Meaning::TopicDefault(key, unit));
     }
-    for (table, meaning) in [(NOT_SIMULATED, Meaning::NotSimulated), (MARKERS, Meaning::Marker)] {
-        for &(part, texts) in table {
-            texts.split(' ').for_each(|text| add(text, part, meaning));
-        }
+    for &(part, safe, texts) in NOT_SIMULATED {
+        texts.split(' ').for_each(|text| add(text, part, Meaning::NotSimulated(safe)));
+    }
+    for &(part, texts) in MARKERS {
+        texts.split(' ').for_each(|text| add(text, part, Meaning::Marker));
     }
     names
 }
@@ -103,6 +121,10 @@ pub(crate) fn in_kafka(key: Key) -> &'static str {
 /// Returns the name of `key` in a broker's configuration.
 pub(crate) fn in_broker(key: Key) -> &'static str {
     TOPIC_DEFAULTS.iter().find(|row| row.1 == key).map_or(key.name(), |row| row.0)
+}
+
+pub(crate) fn is_address(text: &str) -> bool {
+    matches!(text, "bootstrap.servers" | "metadata.broker.list")
 }
 
 pub(crate) fn is_alias(text: &str) -> bool {
@@ -133,5 +155,38 @@ pub(crate) fn nearest(names: &[Name], parts: &[Part], text: &str) -> Option<&'st
 impl Name {
     pub(crate) fn is_simulated(&self) -> bool {
         matches!(self.meaning, Meaning::Key(_) | Meaning::TopicDefault(..))
+    }
+
+    /// Whether the value `text` could cause a finding, if some client or topic has it.
+    pub(crate) fn may_harm(&self, text: &str) -> bool {
+        let (key, scale) = match self.meaning {
+            Meaning::Key(key) => (key, 1),
+            Meaning::TopicDefault(key, scale) => (key, scale),
+            Meaning::NotSimulated(safe) => return !safe.allows(text),
+            Meaning::Marker => return false,
+        };
+
+        let is_safe = match (key, values::parse(key, text.trim(), Client::Librdkafka)) {
+            (Key::Commit, value) => value == Some(Value::Word(Word::False)),
+            (Key::RetentionMs, Some(Value::Number(-1))) => true,
+            (Key::MaxPollRecords | Key::SessionTimeoutMs | Key::RetryBackoffMaxMs, Some(value)) => {
+                value <= key.recommended()
+            }
+            (Key::Acks | Key::MinInsyncReplicas, value) => value == Some(key.recommended()),
+            (_, Some(Value::Number(number))) => Value::Number(number.saturating_mul(scale)) >= key.recommended(),
+            (_, value) => value == Some(key.recommended()),
+        };
+        values::decides_findings(key) && !is_safe
+    }
+}
+
+impl Safe {
+    pub(crate) fn allows(self, text: &str) -> bool {
+        match self {
+            Self::Always => true,
+            Self::Only(value) => text.trim() == value,
+            Self::AtLeast(least) => text.trim().parse().is_ok_and(|number: i64| number >= least),
+            Self::AtMost(most) => text.trim().parse().is_ok_and(|number: i64| number <= most),
+        }
     }
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
-use crate::{Key, Value};
+use crate::{Client, Key, Value};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
@@ -27,9 +27,10 @@ pub enum Origin {
     },
     /// Read from a running cluster.
     Cluster,
-    JavaDefault,
-    SpringDefault,
-    LibrdkafkaDefault,
+    /// Read from a shared link.
+    Link,
+    /// The default of a client library.
+    Default(Client),
     BrokerDefault,
     /// The client derives the value from this other setting, as Java turns idempotence off for `acks=1`.
     Because(Key),
@@ -37,6 +38,13 @@ pub enum Origin {
     Assumed,
     /// The user has changed an assumption.
     Chosen,
+}
+
+impl Origin {
+    /// Whether someone has set the value.
+    pub fn is_explicit(self) -> bool {
+        matches!(self, Self::Line { .. } | Self::Cluster | Self::Link | Self::Chosen)
+    }
 }
 
 impl Settings {

@@ -1,37 +1,80 @@
-//! Writes a key as the user's form does, so that a repair can be pasted back.
+//! Writes a setting as the user's form does, so that a repair can be pasted back.
 
 use crate::{
-    Key, Part,
+    Key, Part, Place, Value,
     draft::Draft,
     forms::{Form, spring},
     names,
+    syntax::Syntax,
+    unit::Unit,
 };
 
-pub(crate) fn of(key: Key, draft: &Draft) -> String {
-    let given = draft.given(key);
-    let name = names::in_kafka(key);
-    let form = draft.form_or_broker(key.part()).filter(|_| !matches!(key, Key::Brokers | Key::Racks));
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Spelling {
+    pub(crate) key: Key,
+    pub(crate) name: String,
+    /// The line that sets the key.
+    pub(crate) place: Option<Place>,
+    scale: i64,
+    syntax: Syntax,
+}
 
-    match form {
-        Some(Form::Librdkafka) => given.map_or(name, |given| given.name).into(),
-        Some(Form::Spring) => in_spring(key, draft),
-        Some(Form::SpringVariables) => variable("", &in_spring(key, draft)),
-        Some(Form::Compose) => variable("KAFKA_", names::in_broker(key)),
-        Some(Form::Bitnami) => variable("KAFKA_CFG_", names::in_broker(key)),
-        Some(Form::StrimziTopic) if key == Key::ReplicationFactor => "spec.replicas".into(),
-        Some(_) if draft.form(Part::Topic).is_none() && key.part() == Part::Topic => names::in_broker(key).into(),
+pub(crate) fn of(key: Key, unit: &Unit, draft: &Draft) -> Spelling {
+    let given = unit.given(key);
+    let default = if unit.part == Part::Broker { names::in_broker(key) } else { names::in_kafka(key) };
+    let name = given.map_or(default, |given| given.name);
+
+    let name = match unit.form {
+        Form::Spring => in_spring(key, unit),
+        Form::SpringVariables => variable("", &in_spring(key, unit)),
+        Form::Compose => variable("KAFKA_", name),
+        Form::Bitnami => variable("KAFKA_CFG_", name),
+        Form::StrimziTopic if key == Key::ReplicationFactor => "replicas".into(),
+        Form::Command if key == Key::ReplicationFactor => "--replication-factor".into(),
+        Form::Command => format!("--config {name}"),
         _ => name.into(),
+    };
+    Spelling {
+        key,
+        name,
+        place: given.and_then(|given| draft.place(given.pair.line)),
+        scale: given.map_or(1, |given| given.scale),
+        syntax: given.map(|given| &given.pair).or(unit.anchors.first()).map_or(Syntax::Properties, |pair| pair.syntax),
     }
 }
 
-fn in_spring(key: Key, draft: &Draft) -> String {
-    let part: &str = key.part().into();
+impl Spelling {
+    /// Returns `value` in the unit of this name.
+    pub(crate) fn value(&self, value: Value) -> String {
+        match value {
+            Value::Number(number @ 0..) => (number / self.scale).to_string(),
+            other => other.to_string(),
+        }
+    }
 
-    // An entry of the client's `properties` overrides Spring's own name, so a repair has to change that entry.
-    let is_in_map = draft.given(key).is_some_and(|given| given.rank == spring::RANK_CLIENT_MAP);
-    match spring::OWN_NAMES.iter().find(|row| row.1 == key && !is_in_map) {
-        Some((name, _)) => format!("spring.kafka.{part}.{name}"),
-        None => format!("spring.kafka.{part}.properties.{}", names::in_kafka(key)),
+    pub(crate) fn entry(&self, value: Value) -> String {
+        let name = &self.name;
+        let text = self.value(value);
+        match self.syntax {
+            Syntax::Properties | Syntax::Fixed => format!("{name}={text}"),
+            Syntax::Yaml | Syntax::Flow => format!("{name}: {text}"),
+            Syntax::Dictionary if matches!(value, Value::Number(_)) => format!("\"{name}\": {text}"),
+            Syntax::Dictionary => format!("\"{name}\": \"{text}\""),
+            Syntax::Setter => format!(".set(\"{name}\", \"{text}\")"),
+            Syntax::Subscript => format!("[\"{name}\"] = \"{text}\""),
+        }
+    }
+}
+
+fn in_spring(key: Key, unit: &Unit) -> String {
+    let part: &str = key.part().into();
+    let own = spring::OWN_NAMES.iter().find(|row| row.1 == key);
+
+    // A repair changes the entry that has set the value, since one of a lower rank would have no effect.
+    match (unit.given(key).map(|given| given.rank), own) {
+        (Some(spring::RANK_COMMON_MAP), _) => format!("spring.kafka.properties.{}", names::in_kafka(key)),
+        (Some(spring::RANK_OWN_NAME) | None, Some((name, _))) => format!("spring.kafka.{part}.{name}"),
+        _ => format!("spring.kafka.{part}.properties.{}", names::in_kafka(key)),
     }
 }
 

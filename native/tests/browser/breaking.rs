@@ -30,22 +30,38 @@ async fn pasted_settings_give_a_finding_that_plays_to_its_end_and_keeps_no_secre
     assert!(shown.starts_with("One clean restart loses a record") && shown.contains("+ acks=all"), "{shown}");
     assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
-    for (link, ending) in
-        [("Play it in the Sandbox", "missing from the log"), ("Replay with the change", "With the change")]
-    {
+    // The replay ends on the harmed record, and leads to the replay with the change.
+    for (link, ending) in [("Play it in the Sandbox", "In the log"), ("Replay with the change", "With the change")] {
         follow(&page, link).await;
         until_shown(&page, NARRATIVE, ending).await;
         page.find("button", "Play").await;
+        assert!(!page.text("main").await.contains("Healthy"));
 
         let kept = page.eval("JSON.stringify([location.href, localStorage, sessionStorage, lab.view()])").await;
         assert!(!kept.to_string().contains(SECRET));
-        follow(&page, "Back to the findings").await;
     }
+    follow(&page, "Back to the findings").await;
+    until_shown(&page, "location.hash", "#break=2/acks=0,").await;
+    let address = page.eval("location.hash").await;
+    assert!(!address.to_string().contains(SECRET));
 
-    // Nothing is stored, so a reload has only the empty form.
-    until_shown(&page, MAIN, "One clean restart").await;
+    page.press_button("Apply to my settings, and check again").await;
+    until_shown(&page, MAIN, "No weak setting found").await;
+    follow(&page, "See the changed settings").await;
+    until_shown(&page, "document.querySelector('textarea')?.value", &format!("acks=all\nssl.key.password={SECRET}"))
+        .await;
+
+    // A link's result does not replace the text.
+    page.eval(&format!("location.hash = {address}")).await;
+    until_shown(&page, MAIN, "One clean restart loses").await;
+    follow(&page, "Check your own settings").await;
+    until_shown(&page, MAIN, "line 1").await;
+
+    // Nothing is stored, so the address alone gives the result.
+    page.eval(&format!("location.hash = {address}")).await;
     page.reload().await;
-    until_shown(&page, MAIN, "Try an example").await;
+    until_shown(&page, MAIN, "1 finding with up to 2 faults").await;
+    assert!(page.text("main").await.starts_with("One clean restart loses a record"));
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -71,5 +87,31 @@ async fn on_a_phone_a_search_can_be_cancelled_and_an_assumption_changed() {
     page.eval(commit_before).await;
     until_shown(&page, MAIN, "One consumer crash leaves").await;
     assert_eq!(page.eval("document.documentElement.scrollWidth <= innerWidth").await, true);
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_rejection_chooses_the_library_and_new_text_overrides_an_earlier_choice() {
+    const LIBRARY: &str = "document.querySelector('.bk-library select').selectedOptions[0].text";
+    const COMMIT: &str = "document.querySelector('[aria-label=commit]')?.selectedOptions[0].text";
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#break"), 1366, 650).await;
+    let replace = async |text: &str| {
+        page.find("textbox", "Your settings").await.focus().await;
+        page.eval("document.querySelector('textarea').select()").await;
+        page.paste(text).await;
+    };
+
+    replace("var config = new ConsumerConfig { GroupId = name };").await;
+    until_shown(&page, LIBRARY, "librdkafka").await;
+    replace("group.id=a").await;
+    until_shown(&page, COMMIT, "in the background").await;
+
+    let commit_after = "(menu => { menu.selectedIndex = 0; menu.dispatchEvent(new Event('change', { bubbles: true })); })\
+        (document.querySelector('[aria-label=commit]'))";
+    page.eval(commit_after).await;
+    until_shown(&page, MAIN, "your choice").await;
+    replace("enable.auto.commit=true").await;
+    until_shown(&page, COMMIT, "in the background").await;
     page.close().await;
 }

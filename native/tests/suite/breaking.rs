@@ -42,9 +42,44 @@ fn a_finding_exits_with_1_and_its_scenario_replays_in_the_simulator() {
 }
 
 #[test]
-fn a_report_names_the_pasted_settings_that_no_repair_changes() {
-    let output = stdout(&break_file("acks=1\nauto.offset.reset=earliest\n", &["--faults", "1"]));
-    assert!(output.contains("No repair needs to change these: auto.offset.reset=earliest.\n"), "{output}");
+fn an_unchecked_line_exits_with_3_and_each_name_can_be_allowed() {
+    let text = "auto.offset.reset=latest\nshop.kafka.acks=1\n";
+    let status = |allowed: &str| break_file(text, &["--faults", "1", "--allow", allowed]).status.code();
+    let statuses = ["unchecked:acks", "new-group:lost", "new-group:lost,unchecked:acks", "new-group"].map(status);
+    assert_eq!(statuses, [1, 3, 0, 2].map(Some));
+
+    let report = report(&break_file(text, &["--faults", "1", "--allow", "new-group:lost", "--json"]));
+    assert_eq!(
+        [&report["verdict"], &report["unchecked"][0]["name"], &report["allowed"][0]["name"]],
+        ["incomplete", "unchecked:acks", "new-group:lost"]
+    );
+}
+
+#[test]
+fn following_a_rejection_finds_the_loss_of_that_library() {
+    let rejected = break_file("var config = new ConsumerConfig { EnableAutoCommit = true };", &[]);
+    assert!(stderr(&rejected).contains("--client librdkafka"), "{}", stderr(&rejected));
+
+    let restated = "auto.offset.reset=earliest\nenable.auto.commit=true";
+    let report = report(&break_file(restated, &["--client", "librdkafka", "--faults", "1", "--json"]));
+    assert_eq!(report["findings"][0]["name"], "crash-after-commit:lost");
+}
+
+#[test]
+fn the_chaos_command_of_a_finding_runs_on_its_topic() {
+    let report = report(&break_file("replication.factor=2\nmin.insync.replicas=2", &["--faults", "1", "--json"]));
+    let command = report["findings"][0]["chaos"].as_str().unwrap();
+    let options = command.strip_prefix("kafka-lab ").unwrap().strip_suffix(" -- YOUR-PROGRAM").unwrap();
+
+    // The program fails unless the topic has both settings.
+    let program = format!(
+        "{0} tool kafka-topics --describe --topic TOPIC --bootstrap-server $KAFKA_BOOTSTRAP_SERVERS | \
+         grep -q 'ReplicationFactor: 2.*retention.ms=86400001' && seq 9 | {0} produce TOPIC",
+        env!("CARGO_BIN_EXE_kafka-lab")
+    );
+    let more = ["--topic-config", "retention.ms=86400001", "--for", "1s", "--no-shrink", "--", "sh", "-c", &program];
+    let output = run(&[&Vec::from_iter(options.split(' '))[..], &more].concat());
+    assert!(output.status.success(), "{}{}", stdout(&output), stderr(&output));
 }
 
 #[test]
@@ -52,7 +87,6 @@ fn a_report_clears_only_the_automatic_commits_that_lose_nothing() {
     let verdict = "Automatic commits lost no record";
     let java = stdout(&break_file("group.id=a\nenable.auto.commit=true\n", &["--faults", "1"]));
     assert!(java.contains(verdict) && java.contains("processed twice, which also happens"), "{java}");
-    assert!(!java.contains("No repair needs"), "{java}");
 
     // The second is librdkafka's, which commits in the background.
     for text in ["group.id=a\nenable.auto.commit=false\n", "{'group.id': 'a', 'enable.auto.commit': True}"] {
@@ -67,6 +101,7 @@ fn nothing_found_exits_with_0_and_does_not_claim_safety() {
     let text = stdout(&output);
     assert_eq!(output.status.code(), Some(0));
     assert!(text.contains("does not show that they are safe") && text.contains("Assumed, not given: "), "{text}");
+    assert!(text.contains("Check your code with: kafka-lab chaos "), "{text}");
 }
 
 #[test]
@@ -84,13 +119,20 @@ fn bad_input_exits_with_2_and_quotes_no_value() {
 
 #[test]
 fn a_topic_is_read_from_a_cluster_which_stays_unchanged() {
-    let cluster = Cluster::up(&[]);
+    let cluster = Cluster::up(&["--config", "offsets.topic.replication.factor=1"]);
     cluster.client(&["topics", "create", "parcels", "--replication-factor", "2", "--config", "min.insync.replicas=2"]);
 
     let output = cluster.try_client(&["break", "--topic", "parcels", "--faults", "1", "--json"]);
     let report = report(&output);
     assert_eq!(report["findings"][0]["harm"], "blocked");
     assert_eq!(report["findings"][0]["repair"]["cost"]["replicas"], json!([2, 3]));
+    let offsets = report["settings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|it| it["key"] == "offsets.topic.replication.factor")
+        .unwrap();
+    assert_eq!([&offsets["value"], &offsets["source"]], ["1", "the cluster"]);
 
     let missing = cluster.try_client(&["break", "--topic", "absent"]);
     assert_eq!(missing.status.code(), Some(2), "{}", stderr(&missing));

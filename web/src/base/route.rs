@@ -24,7 +24,7 @@
 //! - `#sandbox`: The Sandbox with the scenario `shop`, playing unless you prefer reduced motion.
 //! - `#scenario=TEXT`: The Sandbox with a scenario, such as `nine-brokers` or `one-broker,quiet`. Append
 //!   `&console=TEXT` to put commands into its console, ready to run.
-//! - `#break`: Break my settings.
+//! - `#break`, `#break=RESULT`: Break my settings, and a result of it, which has values but no pasted text.
 //! - `#s=LINK`: A shared session.
 //! - `#live`: The Sandbox on a local or attached cluster.
 //! - `#topics`, `#topic=NAME`: The browser for a live cluster, or one topic.
@@ -48,7 +48,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC};
 /// The URL fragment that opens the Sandbox, the page for experimenting with a cluster outside a lesson.
 pub(crate) const SANDBOX: &str = "sandbox";
 
-/// The addresses of Break my settings, and of its findings. Neither holds any of the settings.
+/// The addresses of Break my settings, and of the findings of this tab's search.
 pub(crate) const BREAK: &str = "#break";
 pub(crate) const FINDINGS: &str = "#break=findings";
 
@@ -93,9 +93,7 @@ pub(crate) enum Document {
     Report,
     Design(String),
     Handbook(String),
-    Break {
-        shows_findings: bool,
-    },
+    Break(String),
 }
 
 impl Document {
@@ -104,7 +102,7 @@ impl Document {
         match address.split_once('=').unwrap_or((address, "")) {
             ("course", place) => Some(Self::Course(place.into())),
             ("challenges" | "challenge", name) => Some(Self::Challenge(name.into())),
-            ("break", place) => Some(Self::Break { shows_findings: place == "findings" }),
+            ("break", place) => Some(Self::Break(decode(place))),
             ("report", _) => Some(Self::Report),
             ("design", name) => Some(Self::Design(name.into())),
             ("handbook", place) => Some(Self::Handbook(place.into())),

@@ -2,8 +2,8 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_break::Report;
-use lab_settings::{Error, File, Key, Origin, Reading, Setting, Value, read};
+use lab_break::{Report, link};
+use lab_settings::{Client, Error, File, Key, Options, Origin, Reading, Setting, Value, read, rewrite};
 use yew::prelude::*;
 
 use super::backend::{Job, RunningWorker};
@@ -18,8 +18,12 @@ thread_local! {
 #[derive(Clone, PartialEq)]
 pub(crate) struct Breaking {
     pub files: Vec<String>,
-    /// The assumptions that the user has changed.
-    pub chosen: Vec<Setting>,
+    /// The client's library, and the values that the user has chosen.
+    pub options: Options,
+    /// The link from which the settings come, if they have no text.
+    pub shared: Option<String>,
+    /// Whether the search follows a press that has applied all changes.
+    pub is_repaired: bool,
     /// What the files come to, or `None` while they are empty.
     pub reading: Option<Result<Rc<Reading>, Error>>,
     pub max_faults: u32,
@@ -47,6 +51,13 @@ pub(crate) enum Edit {
     Example(&'static str),
     Choose(Key, Value),
     UndoChoices,
+    Client(Option<Client>),
+    /// Applies the changes of all findings, and searches again.
+    Repair,
+    /// Shows the result of a link, unless it is already shown.
+    Open(String),
+    /// Returns from a link's result to the user's own text.
+    Close,
     Start {
         max_faults: Option<u32>,
     },
@@ -59,7 +70,9 @@ impl Default for Breaking {
     fn default() -> Self {
         Self {
             files: vec![String::new()],
-            chosen: Vec::new(),
+            options: Options::default(),
+            shared: None,
+            is_repaired: false,
             reading: None,
             max_faults: USUAL_FAULTS,
             search: Search::NotStarted,
@@ -75,17 +88,89 @@ impl Breaking {
         self.reading.as_ref()?.as_ref().ok()
     }
 
+    /// Returns the text after `#break=` that shows the result of a complete search.
+    pub(crate) fn link(&self) -> Option<String> {
+        let reading = self.read().filter(|_| self.search == Search::Done)?;
+        Some(link::write(reading, &self.report))
+    }
+
+    fn texts(&self) -> Vec<File<'_>> {
+        self.files.iter().map(|text| File { name: "", text }).collect()
+    }
+
     /// Reads the files again. The findings of the earlier settings no longer hold.
     fn reread(&mut self) {
-        let files = Vec::from_iter(self.files.iter().map(|text| File { name: "", text }));
-        if let Ok(pasted) = read(&files, &[]) {
-            // Only the code decides when it commits. Any other choice gives way to a value that is pasted later.
-            self.chosen.retain(|it| it.key == Key::Commit || pasted.settings.get(it.key).origin == Origin::Assumed);
+        let has_input = self.options.client.is_some() || self.files.iter().any(|text| !text.trim().is_empty());
+        self.reading = has_input.then(|| read(&self.texts(), &self.options).map(Rc::new));
+        // The properties that the error asks for must get this library's defaults.
+        if let Some(Err(Error { client: client @ Some(_), .. })) = &self.reading {
+            self.options.client = *client;
         }
 
-        let has_text = self.files.iter().any(|text| !text.trim().is_empty());
-        self.reading = has_text.then(|| read(&files, &self.chosen).map(Rc::new));
+        self.shared = None;
+        self.is_repaired = false;
         self.search = Search::NotStarted;
+    }
+
+    /// Drops each choice that could override the new text. Only an assumption that it still leaves open can stay chosen.
+    fn keep_open_choices(&mut self) {
+        let pasted = read(&self.texts(), &Options { overrides: Vec::new(), ..self.options.clone() });
+        let is_open = |key| {
+            let is_assumed =
+                |reading: &Reading| reading.subjects.iter().all(|it| it.settings.get(key).origin == Origin::Assumed);
+            pasted.as_ref().ok().is_none_or(is_assumed)
+        };
+        self.options.overrides.retain(|it| is_open(it.key));
+    }
+
+    fn choose(&mut self, key: Key, value: Value) {
+        self.options.overrides.retain(|it| it.key != key);
+        self.options.overrides.push(Setting { key, value, origin: Origin::Chosen });
+    }
+
+    /// Writes each change into the text, and makes it a choice if the text has no place for it.
+    fn repair(&mut self) {
+        let Some(reading) = self.read().filter(|_| self.search == Search::Done && self.shared.is_none()) else {
+            return;
+        };
+        let edits = lab_break::edits(reading, &self.report.findings);
+        let rewrites = Vec::from_iter(edits.iter().filter_map(lab_break::Edit::rewrite));
+        let Ok(rewritten) = rewrite(&self.texts(), &self.options, &rewrites) else { return };
+
+        self.files = rewritten.texts;
+        self.options.overrides.retain(|it| edits.iter().all(|edit| edit.key != it.key));
+        for edit in edits.iter().filter(|edit| edit.rewrite().is_none_or(|it| rewritten.left.contains(&it))) {
+            self.choose(edit.key, edit.to);
+        }
+
+        self.reread();
+        self.start(self.max_faults);
+        self.is_repaired = true;
+    }
+
+    /// Searches the settings of a link. The user's own text stays for later.
+    fn open(&mut self, text: String) {
+        let opened = link::read(&text);
+        self.shared = Some(text);
+        self.is_repaired = false;
+        self.search = Search::NotStarted;
+        match opened {
+            Ok((reading, max_faults)) => {
+                self.reading = Some(Ok(Rc::new(reading)));
+                self.start(max_faults);
+            }
+            Err(error) => self.reading = Some(Err(error)),
+        }
+    }
+
+    fn start(&mut self, max_faults: u32) {
+        if self.read().is_some() {
+            self.max_faults = max_faults;
+            self.search = Search::Running;
+            self.report = Rc::default();
+            self.selected = 0;
+            self.searches += 1;
+        }
     }
 }
 
@@ -97,6 +182,7 @@ impl Reducible for Breaking {
         match edit {
             Edit::Text(index, text) => {
                 next.files[index] = text;
+                next.keep_open_choices();
                 next.reread();
             }
             Edit::AddFile => next.files.push(String::new()),
@@ -105,22 +191,23 @@ impl Reducible for Breaking {
                 next.reread();
             }
             Edit::Choose(key, value) => {
-                next.chosen.retain(|it| it.key != key);
-                next.chosen.push(Setting { key, value, origin: Origin::Chosen });
+                next.choose(key, value);
                 next.reread();
             }
             Edit::UndoChoices => {
-                next.chosen.clear();
+                next.options.overrides.clear();
                 next.reread();
             }
-
-            Edit::Start { max_faults } if next.read().is_some() => {
-                next.max_faults = max_faults.unwrap_or(USUAL_FAULTS);
-                next.search = Search::Running;
-                next.report = Rc::default();
-                next.selected = 0;
-                next.searches += 1;
+            Edit::Client(client) => {
+                next.options.client = client;
+                next.keep_open_choices();
+                next.reread();
             }
+            Edit::Repair => next.repair(),
+            Edit::Open(text) if ![next.link(), next.shared.clone()].contains(&Some(text.clone())) => next.open(text),
+            Edit::Close if next.shared.is_some() && next.read().is_some() => next.reread(),
+
+            Edit::Start { max_faults } => next.start(max_faults.unwrap_or(USUAL_FAULTS)),
             Edit::Progress(Ok(report)) if next.search == Search::Running => {
                 // A later finding can rank above the one that the user has opened.
                 let open = next.report.findings.get(next.selected).filter(|_| next.selected > 0);
@@ -133,7 +220,7 @@ impl Reducible for Breaking {
             Edit::Progress(Err(why)) if next.search == Search::Running => next.search = Search::Failed(why),
             Edit::Cancel if next.search == Search::Running => next.search = Search::Cancelled,
             Edit::Select(index) => next.selected = index,
-            Edit::Start { .. } | Edit::Progress(_) | Edit::Cancel => {}
+            Edit::Open(_) | Edit::Close | Edit::Progress(_) | Edit::Cancel => {}
         }
         Rc::new(next)
     }
@@ -146,7 +233,7 @@ pub(crate) fn use_breaking() -> UseReducerHandle<Breaking> {
     KEPT.set(Some(Breaking::clone(&state)));
 
     let job = state.read().filter(|_| state.search == Search::Running);
-    let job = job.map(|reading| Job::Break { settings: reading.settings.clone(), max_faults: state.max_faults });
+    let job = job.map(|reading| Job::Break { settings: reading.settings(), max_faults: state.max_faults });
     let edit = state.dispatcher();
     use_effect_with((state.searches, job.is_some()), move |_| {
         let progress = edit.clone();

@@ -1,10 +1,14 @@
 //! Reads the output of `kafka-topics --describe` and `kafka-configs --describe`.
 
-use super::{Form, brokers};
+use lab_common::sorted::SortedMap;
+
+use super::{Form, Pending, brokers};
 use crate::{
-    Error, Key, Part,
+    Error, Key, Part, Setting, Value,
     draft::Draft,
-    syntax::{self, Pair},
+    names::Safe,
+    syntax::{self, Pair, Syntax},
+    unit,
 };
 
 /// The lines that describe one topic or broker.
@@ -13,66 +17,88 @@ struct Section<'a> {
     topic: Option<&'a str>,
     line: usize,
     pairs: Vec<Pair>,
+    /// The fewest replicas of a partition, and the line that shows them.
+    replicas: Option<(usize, usize)>,
 }
 
 /// Reads the descriptions among `lines`, and blanks their lines.
-pub(super) fn read(draft: &mut Draft, lines: &mut [&str]) -> Result<(), Error> {
+pub(super) fn read(draft: &mut Draft, pending: &mut Pending, lines: &mut [&str], offset: usize) -> Result<(), Error> {
     let mut sections: Vec<Section> = Vec::new();
+    // Both tools may describe the same topic.
+    let mut topics = SortedMap::new();
+    let mut current = None;
 
-    for (index, slot) in lines.iter_mut().enumerate() {
+    for (line, slot) in (offset + 1..).zip(lines) {
         let text: &str = slot;
-        let line = index + 1;
         if syntax::is_comment(text) {
             continue;
         }
 
         let name = word_after(text, "Topic:").or(word_after(text, "onfigs for topic "));
-        let is_heading = text.contains("PartitionCount") || text.contains("onfigs for topic ");
-        if (name.is_some() && is_heading) || text.contains("onfigs for broker") {
-            sections.push(Section { topic: name, line, pairs: Vec::new() });
-        }
-
+        let is_partition = name.is_some() && text.contains("Partition:") && text.contains("Replicas:");
+        let is_heading = text.contains("onfigs for broker")
+            || name.is_some() && (text.contains("PartitionCount") || text.contains("onfigs for topic "));
         let is_config = text.contains(" sensitive=");
-        if is_config && sections.is_empty() {
-            sections.push(Section { topic: Some(""), line, pairs: Vec::new() });
+
+        if is_heading || is_partition || is_config && current.is_none() {
+            let topic = name.or((!is_heading).then_some(""));
+            // A second heading of `kafka-topics` for a name is that of another cluster.
+            let known = topic.and_then(|name| topics.get(&name).copied()).filter(|_| !text.contains("PartitionCount"));
+            current = known.or(Some(sections.len()));
+            if known.is_none() {
+                topics.extend(topic.map(|name| (name, sections.len())));
+                sections.push(Section { topic, line, pairs: Vec::new(), replicas: None });
+            }
         }
 
-        let is_partition = name.is_some() && text.contains("Partition:");
         let is_wrapped = ["ReplicationFactor:", "Configs:"].iter().any(|label| text.trim_start().starts_with(label));
-        match sections.last_mut() {
-            Some(section) if section.line == line || is_config || is_wrapped => section.pairs.extend(pairs(text, line)),
-            _ if is_partition => {}
-            _ => continue,
+        let Some(section) = current.map(|index| &mut sections[index]) else { continue };
+        if is_partition {
+            let replicas = word_after(text, "Replicas:").map(|ids| (ids.split(',').count(), line));
+            section.replicas = section.replicas.into_iter().chain(replicas).min();
+        } else if is_heading || is_config || is_wrapped {
+            section.pairs.extend(pairs(text, line));
+        } else {
+            continue;
         }
         *slot = "";
     }
 
-    // Both tools may describe the same topic.
-    let first = sections.iter().find_map(|section| section.topic);
-    let (same, others): (Vec<Section>, Vec<Section>) =
-        sections.into_iter().partition(|section| section.topic.is_some() && section.topic == first);
-    if let Some(line) = same.first().map(|section| section.line) {
-        let pairs: Vec<Pair> = same.into_iter().flat_map(|section| section.pairs).collect();
-        put_topic(draft, Form::Description, line, &pairs)?;
-    }
-
-    for section in others {
-        match section.topic {
-            Some(_) => put_topic(draft, Form::Description, section.line, &section.pairs)?,
-            None => brokers::read_one(draft, Form::Broker, &section.pairs)?,
-        }
-    }
-    Ok(())
+    sections.into_iter().try_for_each(|section| put(draft, pending, section))
 }
 
-/// Reads a topic, unless the file has already described one.
-pub(super) fn put_topic(draft: &mut Draft, form: Form, line: usize, pairs: &[Pair]) -> Result<(), Error> {
-    let is_first = draft.claim(Part::Topic, form, line);
-    for pair in pairs {
-        if is_first {
-            draft.put(form, &[Part::Topic], pair, 0)?;
-        } else {
-            draft.explain(pair.line);
+fn put(draft: &mut Draft, pending: &mut Pending, mut section: Section) -> Result<(), Error> {
+    let Some(name) = section.topic else { return brokers::read_one(draft, pending, Form::Broker, &section.pairs) };
+    section.pairs.iter().for_each(|pair| draft.explain(pair.line));
+
+    // The heading shows the replicas of the first partition only (`TopicCommand.TopicDescription`).
+    let factor = section.pairs.iter().find(|pair| pair.key == Key::ReplicationFactor.name());
+    let factor = factor.and_then(|pair| Some((pair.value.parse::<usize>().ok()?, pair.line)));
+    let fewest = factor.into_iter().chain(section.replicas).min();
+    if let Some((count, line)) = fewest.filter(|_| fewest != factor) {
+        section.pairs.retain(|pair| pair.key != Key::ReplicationFactor.name());
+        section.pairs.push(Pair::new(Key::ReplicationFactor.name(), &count.to_string(), line, Syntax::Fixed));
+    }
+
+    match (name, fewest) {
+        ("__consumer_offsets", Some((count, line))) => {
+            let value = Value::Number(count as i64);
+            draft.add_form(Form::Description.title(crate::Client::Java));
+            // Of several clusters, the weakest counts.
+            if draft.facts.iter().all(|fact| fact.value > value) {
+                draft.facts = vec![Setting { key: Key::OffsetsReplicationFactor, value, origin: draft.origin(line) }];
+            }
+        }
+        ("__transaction_state", Some((count, line))) => {
+            draft.leave_out("transaction.state.log.replication.factor", Safe::AtLeast(3), &count.to_string(), line);
+        }
+        ("__consumer_offsets" | "__transaction_state" | "__share_group_state" | "__cluster_metadata", _) => {
+            draft.note(section.line, "This internal topic has none of your records, so it was not checked.");
+        }
+        _ => {
+            let topic = draft.begin(Part::Topic, Form::Description, section.line);
+            draft.units[topic].name = unit::name(name);
+            draft.put_all(topic, &section.pairs)?;
         }
     }
     Ok(())
@@ -81,14 +107,14 @@ pub(super) fn put_topic(draft: &mut Draft, form: Form, line: usize, pairs: &[Pai
 fn pairs(text: &str, line: usize) -> Vec<Pair> {
     let mut pairs = Vec::new();
     if let Some(factor) = word_after(text, "ReplicationFactor:") {
-        pairs.push(Pair::new(Key::ReplicationFactor.name(), factor, line));
+        pairs.push(Pair::new(Key::ReplicationFactor.name(), factor, line, Syntax::Fixed));
     }
 
-    // The synonyms that follow are the values that this one overrides.
-    let configs = text.split(" sensitive=").next().unwrap_or(text);
+    // The synonyms that follow are the values that this one overrides. A comma also separates the parts of a policy.
+    let configs = text.split(" sensitive=").next().unwrap_or(text).replace("compact,delete", "delete");
     for (key, value) in configs.split([',', ' ', '\t', ':']).filter_map(|word| word.split_once('=')) {
         if value != "null" {
-            pairs.push(Pair::new(key, value, line));
+            pairs.push(Pair::new(key, value, line, Syntax::Fixed));
         }
     }
     pairs

@@ -1,10 +1,10 @@
 //! Reads the blocks that Java's clients and brokers log at their start, such as `ProducerConfig values:`.
 
-use super::{Form, brokers};
+use super::{Form, Pending, brokers};
 use crate::{
     Error, Part,
     draft::Draft,
-    syntax::{self, Pair},
+    syntax::{self, Pair, Syntax},
 };
 
 const HEADING: &str = "Config values:";
@@ -16,13 +16,17 @@ struct Block {
     pairs: Vec<Pair>,
 }
 
-/// Reads the blocks among `lines`, and blanks their lines.
-pub(super) fn read(draft: &mut Draft, lines: &mut [&str]) -> Result<(), Error> {
+/// Reads the blocks among `lines`, and blanks their lines. Returns the line of each heading.
+pub(super) fn read(
+    draft: &mut Draft,
+    pending: &mut Pending,
+    lines: &mut [&str],
+    offset: usize,
+) -> Result<Vec<usize>, Error> {
     let mut blocks: Vec<Block> = Vec::new();
     let mut follows_block = false;
 
-    for (index, text) in lines.iter_mut().enumerate() {
-        let line = index + 1;
+    for (line, text) in (offset + 1..).zip(lines) {
         if syntax::is_comment(text) {
             continue;
         }
@@ -47,10 +51,12 @@ pub(super) fn read(draft: &mut Draft, lines: &mut [&str]) -> Result<(), Error> {
         *text = "";
     }
 
-    blocks.into_iter().try_for_each(|block| put(draft, block))
+    let headings = blocks.iter().map(|block| block.line).collect();
+    blocks.into_iter().try_for_each(|block| put(draft, pending, block))?;
+    Ok(headings)
 }
 
-fn put(draft: &mut Draft, mut block: Block) -> Result<(), Error> {
+fn put(draft: &mut Draft, pending: &mut Pending, mut block: Block) -> Result<(), Error> {
     if block.pairs.is_empty() && block.part.is_some() {
         return Err(
             draft.error(block.line, "No values follow this heading. Paste the lines below it too, as `key = value`.")
@@ -59,16 +65,14 @@ fn put(draft: &mut Draft, mut block: Block) -> Result<(), Error> {
     block.pairs.iter().for_each(|pair| draft.unused(pair.line));
     block.pairs.retain(|pair| pair.value != "null" || pair.key == "transactional.id");
 
-    let is_first = match block.part {
-        Some(Part::Broker) => return brokers::read_one(draft, Form::Broker, &block.pairs),
-        Some(part) => draft.claim(part, Form::Logged, block.line),
-        None => false,
+    let unit = match block.part {
+        Some(Part::Broker) => return brokers::read_one(draft, pending, Form::Broker, &block.pairs),
+        part => part.map(|part| draft.begin(part, Form::Logged, block.line)),
     };
 
     for pair in &block.pairs {
-        let is_own = draft.find(block.part.as_slice(), &pair.key).is_some();
-        if is_first && is_own {
-            draft.put(Form::Logged, block.part.as_slice(), pair, 0)?;
+        if let Some(unit) = unit.filter(|_| draft.find(block.part.as_slice(), &pair.key).is_some()) {
+            draft.put(unit, pair, 0)?;
         } else if draft.names.iter().any(|name| name.is_simulated() && pair.key.ends_with(name.text)) {
             // A log lists every key, so another part's `request.timeout.ms` is no mistake that needs a note.
             draft.explain(pair.line);
@@ -79,7 +83,7 @@ fn put(draft: &mut Draft, mut block: Block) -> Result<(), Error> {
 
 /// Returns each `key = value` in `text`, after any prefix. A log collector may have joined a block into one line.
 fn pairs(text: &str, line: usize) -> Vec<Pair> {
-    let text = text.replace("\\n", " ").replace("\\t", " ").replace("#011", " ").replace("#012", " ");
+    let text = text.replace("\\n", " ").replace('"', " ").replace("\\t", " ").replace("#011", " ").replace("#012", " ");
     let words: Vec<&str> = text.split_whitespace().collect();
     let is_key =
         |word: &str| word.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'.');
@@ -87,8 +91,8 @@ fn pairs(text: &str, line: usize) -> Vec<Pair> {
     let mut pairs = Vec::new();
     for at in 0..words.len() {
         match words[at..] {
-            [key, "="] | [key, "=", _, "=", ..] if is_key(key) => pairs.push(Pair::new(key, "", line)),
-            [key, "=", value, ..] if is_key(key) => pairs.push(Pair::new(key, value, line)),
+            [key, "="] | [key, "=", _, "=", ..] if is_key(key) => pairs.push(Pair::new(key, "", line, Syntax::Fixed)),
+            [key, "=", value, ..] if is_key(key) => pairs.push(Pair::new(key, value, line, Syntax::Fixed)),
             _ => {}
         }
     }

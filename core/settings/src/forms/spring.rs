@@ -1,11 +1,14 @@
-//! Reads Spring Boot's `spring.kafka` properties, with relaxed binding, units and profiles.
+//! Reads Spring Boot's `spring.kafka` properties, with relaxed binding, placeholders and units.
+
+use lab_common::sorted::SortedMap;
 
 use super::Form;
 use crate::{
-    Error, Key, Part,
+    Client, Error, Key, Part,
     draft::Draft,
-    names::{self, squash},
-    syntax::Pair,
+    names::{self, Safe, squash},
+    syntax::{self, Pair},
+    unit::Trait,
     values,
 };
 
@@ -25,149 +28,186 @@ pub(crate) const OWN_NAMES: &[(&str, Key)] = &[
 ];
 
 // `KafkaProperties` applies the common map, then a client's own names, and then the client's map.
-const RANK_COMMON_MAP: i64 = 1;
-const RANK_OWN_NAME: i64 = 2;
-pub(crate) const RANK_CLIENT_MAP: i64 = 3;
+pub(crate) const RANK_COMMON_MAP: i64 = 1;
+pub(crate) const RANK_OWN_NAME: i64 = 2;
+const RANK_CLIENT_MAP: i64 = 3;
 
 const DURATIONS: &[(&str, i64)] = &[("ms", 1), ("s", 1000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
 const SIZES: &[(&str, i64)] = &[("b", 1), ("kb", 1 << 10), ("mb", 1 << 20), ("gb", 1 << 30)];
-
-/// The profiles whose documents apply: those that the file activates, or else the first that configures Kafka.
-#[derive(Default)]
-pub(super) struct Profiles {
-    active: Option<String>,
-}
 
 pub(super) fn owns(key: &str) -> bool {
     squash(key).starts_with("springkafka")
 }
 
-/// Reads `pairs`, which are those of `document` that Spring's Kafka support owns.
-pub(super) fn read(draft: &mut Draft, pairs: &[Pair], document: &[Pair], profiles: &mut Profiles) -> Result<(), Error> {
-    let applies = profiles.select(draft, document, !pairs.is_empty());
-    for pair in pairs {
-        if applies {
-            read_pair(draft, pair, document)?;
+/// The producer and the consumer of an application, each of which exists once a key configures it.
+struct Clients<'a> {
+    draft: &'a mut Draft,
+    units: [Option<usize>; 2],
+    /// All properties of the application.
+    all: &'a [&'a Pair],
+}
+
+/// Reads an application's properties, of which a later one overrides an earlier one.
+pub(super) fn read(draft: &mut Draft, all: &[&Pair]) -> Result<(), Error> {
+    let own = Vec::from_iter(all.iter().filter(|pair| owns(&pair.key)).map(|pair| (squash(&pair.key), *pair)));
+    let last = SortedMap::from_iter(own.iter().enumerate().map(|(index, (name, _))| (name, index)));
+
+    let mut clients = Clients { draft, units: [None; 2], all };
+    for (index, (name, pair)) in own.iter().enumerate() {
+        if last.get(&name) == Some(&index) {
+            clients.read(pair)?;
         } else {
-            draft.explain(pair.line);
+            clients.draft.explain(pair.line);
         }
     }
     Ok(())
 }
 
-impl Profiles {
-    /// Returns whether `document` applies.
-    fn select(&mut self, draft: &mut Draft, document: &[Pair], has_kafka: bool) -> bool {
-        let find = |names: &[&str]| document.iter().find(|pair| names.contains(&squash(&pair.key).as_str()));
-        if let Some(active) = find(&["springprofilesactive"]) {
-            let names = values::placeholder(&active.value, Form::Spring).map_or(Some(&*active.value), |parts| parts.1);
-            self.active = names.filter(|names| !values::is_unresolved(names)).map(str::to_owned);
-        }
-
-        let profile = find(&["springconfigactivateonprofile", "springprofiles"]).filter(|_| has_kafka);
-        let Some(Pair { value, line, .. }) = profile else { return true };
-        let active = self.active.get_or_insert_with(|| value.clone());
-        let is_active = |name: &str| active.split([',', '|']).take(16).any(|active| active.trim() == name.trim());
-        let applies = value.split([',', '|']).take(16).any(|name| match name.trim().strip_prefix('!') {
-            Some(excluded) => !is_active(excluded),
-            None => is_active(name),
-        });
-
-        let verb = if applies { "applied" } else { "skipped" };
-        draft.note(*line, &format!("This profile was {verb}. The lab uses the active profile, or else the first. To try another, set `spring.profiles.active`."));
-        applies
+impl Clients<'_> {
+    fn unit(&mut self, part: Part, pair: &Pair) -> usize {
+        let form = if pair.key.contains('.') { Form::Spring } else { Form::SpringVariables };
+        *self.units[part as usize].get_or_insert_with(|| self.draft.begin_client(part, form, Client::Spring, pair.line))
     }
-}
 
-fn read_pair(draft: &mut Draft, pair: &Pair, document: &[Pair]) -> Result<(), Error> {
-    let is_variable = !pair.key.contains('.');
-    let form = if is_variable { Form::SpringVariables } else { Form::Spring };
-    let path = if is_variable { pair.key.to_ascii_lowercase().replace('_', ".") } else { pair.key.replace('[', ".") };
-    let segments: Vec<&str> = path.split(['.', ']']).filter(|segment| !segment.is_empty()).skip(2).collect();
-    let line = pair.line;
+    fn read(&mut self, pair: &Pair) -> Result<(), Error> {
+        let is_variable = !pair.key.contains('.');
+        let path =
+            if is_variable { pair.key.to_ascii_lowercase().replace('_', ".") } else { pair.key.replace('[', ".") };
+        let segments: Vec<&str> = path.split(['.', ']']).filter(|segment| !segment.is_empty()).skip(2).collect();
+        let section = segments.first().map(|section| squash(section)).unwrap_or_default();
+        let rest = segments.get(1..).unwrap_or_default();
 
-    let section = segments.first().map(|section| squash(section)).unwrap_or_default();
-    let rest = segments.get(1..).unwrap_or_default();
-    let part = match section.as_str() {
-        "producer" => Part::Producer,
-        "consumer" | "listener" => Part::Consumer,
-        // The admin client neither produces nor consumes, whatever its keys are.
-        "admin" if rest.first() == Some(&"properties") => {
-            draft.explain(line);
-            return Ok(());
-        }
-        "properties" => {
-            let pair = referenced(draft, &rest.join("."), pair, document);
-            return draft.put(form, &[Part::Producer, Part::Consumer], &pair, RANK_COMMON_MAP);
-        }
-        _ => {
-            draft.unused(line);
-            return Ok(());
-        }
-    };
+        let part = match section.as_str() {
+            "producer" => Part::Producer,
+            "consumer" | "listener" => Part::Consumer,
+            "properties" => {
+                return self.read_entry(&[Part::Producer, Part::Consumer], &rest.join("."), pair, RANK_COMMON_MAP);
+            }
+            // The admin client neither produces nor consumes, whatever its keys are.
+            "admin" if rest.first() == Some(&"properties") => {
+                self.draft.explain(pair.line);
+                return Ok(());
+            }
+            _ => {
+                self.draft.unused(pair.line);
+                return Ok(());
+            }
+        };
 
-    let is_first_client = draft.mark(part, form, line);
-    let name = squash(&rest.concat());
-    let own = OWN_NAMES.iter().find(|(own, key)| key.part() == part && squash(own) == name);
-    match (rest, own) {
-        _ if !is_first_client => draft.explain(line),
-        _ if section == "listener" => read_listener(draft, form, &name, pair)?,
-        (["properties", key @ ..], _) => {
-            let pair = referenced(draft, &key.join("."), pair, document);
-            draft.put(form, &[part], &pair, RANK_CLIENT_MAP)?;
+        let unit = self.unit(part, pair);
+        self.draft.units[unit].anchors.push(pair.clone());
+        let name = squash(&rest.concat());
+        match (rest, OWN_NAMES.iter().find(|(own, key)| key.part() == part && squash(own) == name)) {
+            _ if section == "listener" => self.read_listener(unit, &name, pair)?,
+            (["properties", key @ ..], _) => self.read_entry(&[part], &key.join("."), pair, RANK_CLIENT_MAP)?,
+            // Spring binds an empty value as null, and then leaves the key out.
+            (_, Some(_)) if pair.value.trim().is_empty() => self.draft.explain(pair.line),
+            (_, Some(&(_, key))) => self.put(unit, names::in_kafka(key), pair, RANK_OWN_NAME)?,
+            _ => read_unknown(self.draft, part, &name, pair.line),
         }
-        // Spring binds an empty value as null, and then leaves the key out.
-        (_, Some(_)) if pair.value.trim().is_empty() => draft.explain(line),
-        (_, Some(&(_, key))) => {
-            let mut pair = referenced(draft, names::in_kafka(key), pair, document);
-            pair.value = convert(key, draft.resolve(names::in_kafka(key), &pair, form));
-            draft.put(form, &[part], &pair, RANK_OWN_NAME)?;
-        }
-        _ => read_unknown(draft, part, &name, line),
+        Ok(())
     }
-    Ok(())
-}
 
-/// Returns `pair` under the name `key`. A placeholder for another property of `document` gets that property's value.
-fn referenced(draft: &mut Draft, key: &str, pair: &Pair, document: &[Pair]) -> Pair {
-    let is_simulated = draft.find(&[Part::Producer, Part::Consumer], key).is_some_and(|name| name.is_simulated());
-    let name = values::placeholder(pair.value.trim(), Form::Spring).filter(|_| is_simulated).map(|parts| parts.0);
-    let target = name.and_then(|name| document.iter().rfind(|other| other.key == name));
-    if let Some(target) = target {
-        draft.explain(target.line);
+    /// Reads an entry of a `properties` map, which the clients of `parts` receive under the name `key`.
+    fn read_entry(&mut self, parts: &[Part], key: &str, pair: &Pair, rank: i64) -> Result<(), Error> {
+        match (self.draft.find(parts, key), self.draft.find(&[Part::Topic], key)) {
+            // `KafkaProperties.Consumer` has a default for this key, which overrides the common map.
+            (Some(_), _) if key == Key::IsolationLevel.name() && rank == RANK_COMMON_MAP => {
+                self.unit(Part::Consumer, pair);
+                let text = "Spring Boot overrides this entry. Set `spring.kafka.consumer.isolation-level` instead.";
+                self.draft.note(pair.line, text);
+            }
+            (Some(name), _) => {
+                let unit = self.unit(name.part, pair);
+                self.put(unit, key, pair, rank)?;
+            }
+            (None, Some(name)) => self.draft.ignore_topic_key(name, pair),
+            (None, None) if self.draft.find(&[Part::Producer, Part::Consumer], key).is_some() => {
+                self.draft.explain(pair.line)
+            }
+            (None, None) => self.draft.unknown(parts, Client::Spring, &pair.renamed(key))?,
+        }
+        Ok(())
     }
-    Pair::new(key, &target.unwrap_or(pair).value, pair.line)
-}
 
-fn read_listener(draft: &mut Draft, form: Form, name: &str, pair: &Pair) -> Result<(), Error> {
-    match name {
-        "ackmode" => {
-            draft.explain(pair.line);
-            draft.manual_ack = None;
-            match squash(draft.resolve("ack-mode", pair, form)).as_str() {
-                "batch" | "" => {}
-                "manual" | "manualimmediate" => draft.manual_ack = Some(draft.place(pair.line)),
-                "record" | "time" | "count" | "counttime" => draft.add_not_simulated("spring.kafka.listener.ack-mode"),
-                _ => {
-                    let text = "`ack-mode` must be batch, record, time, count, count_time, manual or manual_immediate.";
-                    return Err(draft.error(pair.line, text));
+    fn put(&mut self, unit: usize, key: &str, pair: &Pair, rank: i64) -> Result<(), Error> {
+        let source = referenced(pair, self.all);
+        self.draft.explain(pair.line);
+        // An overridden value of the same property is no unread line.
+        let overridden = self.all.iter().filter(|other| source.line != pair.line && other.key == source.key);
+        overridden.for_each(|other| self.draft.explain(other.line));
+
+        self.draft.put(unit, &source.renamed(key), rank)?;
+        // The entry that a placeholder names is no place for Kafka's keys.
+        self.draft.units[unit].anchors.pop();
+        self.draft.units[unit].anchors.push(pair.clone());
+        Ok(())
+    }
+
+    fn read_listener(&mut self, unit: usize, name: &str, pair: &Pair) -> Result<(), Error> {
+        let draft = &mut *self.draft;
+        match name {
+            "ackmode" => {
+                draft.explain(pair.line);
+                let source = referenced(pair, self.all);
+                let mode = draft.resolve("ack-mode", &source, Form::Spring);
+                match squash(mode).as_str() {
+                    // In every mode, the container or the listener commits a record only after it was handed over.
+                    _ if values::is_unresolved(mode) => {}
+                    "batch" | "" => {}
+                    "manual" | "manualimmediate" => draft.units[unit].traits.push((Trait::ManualAck, pair.line)),
+                    "record" | "time" | "count" | "counttime" => {
+                        draft.leave_out("spring.kafka.listener.ack-mode", Safe::Always, "", pair.line);
+                    }
+                    _ => {
+                        let text =
+                            "`ack-mode` must be batch, record, time, count, count_time, manual or manual_immediate.";
+                        return Err(draft.error(pair.line, text));
+                    }
                 }
             }
+            "asyncacks" => {
+                draft.explain(pair.line);
+                draft.leave_out("spring.kafka.listener.async-acks", Safe::Always, "", pair.line);
+            }
+            _ => draft.unused(pair.line),
         }
-        "asyncacks" => {
-            draft.explain(pair.line);
-            draft.add_not_simulated("spring.kafka.listener.async-acks");
-        }
-        _ => draft.unused(pair.line),
+        Ok(())
     }
-    Ok(())
+}
+
+/// Returns the entry among `all` that has the value of `pair`, which is another one if its placeholder names that.
+pub(super) fn referenced(pair: &Pair, all: &[&Pair]) -> Pair {
+    let mut source = pair;
+    let mut text = pair.value.trim();
+    for _ in 0..values::MAX_PLACEHOLDER_DEPTH {
+        let Some((name, default)) = values::placeholder(text, Form::Spring) else { break };
+        // Only a name in the canonical form matches other spellings (`ConfigurationPropertySourcesPropertySource`).
+        let is_canonical = !name.contains(|c: char| c.is_uppercase() || c == '_');
+        let is_named = |key: &str| {
+            key == name
+                || (is_canonical || syntax::is_variable(key))
+                    && key.len().abs_diff(name.len()) < 8
+                    && squash(key) == squash(name)
+        };
+
+        match (all.iter().rfind(|other| is_named(&other.key)), default) {
+            (Some(other), _) => {
+                source = other;
+                text = other.value.trim();
+            }
+            (None, Some(default)) => text = default,
+            (None, None) => break,
+        }
+    }
+    source.clone()
 }
 
 /// Handles a name that Spring may not have, in which case it ignores the line without a warning.
 fn read_unknown(draft: &mut Draft, part: Part, name: &str, line: usize) {
     if name == "buffermemory" {
         draft.explain(line);
-        draft.add_not_simulated("buffer.memory");
+        draft.leave_out("buffer.memory", Safe::Always, "", line);
         return;
     }
 
@@ -183,13 +223,20 @@ fn read_unknown(draft: &mut Draft, part: Part, name: &str, line: usize) {
     draft.note(line, &format!("Spring Boot ignores this key. Did you mean `spring.kafka.{spelling}`?"));
 }
 
-/// Converts a `Duration`, a `DataSize` or an enum to the text that Kafka expects. Other text stays as it is.
-fn convert(key: Key, text: &str) -> String {
+/// Returns the value of `pair` as Kafka receives it. Spring converts numbers, and under its own names also a `Duration`,
+/// a `DataSize` and an enum.
+pub(crate) fn convert(key: Key, pair: &Pair, rank: i64) -> String {
+    let text = pair.value.as_str();
+    let number = match text.strip_prefix("0x") {
+        Some(digits) => i64::from_str_radix(digits, 16).ok(),
+        None => text.replace('_', "").parse().ok(),
+    };
+
     let converted = match key {
-        Key::BatchSize => scaled(text, SIZES),
+        _ if number.is_some() || rank != RANK_OWN_NAME => number.map(|number| number.to_string()),
+        Key::BatchSize => sum(text, SIZES),
         Key::AutoCommitIntervalMs | Key::MaxPollIntervalMs | Key::HeartbeatIntervalMs => {
-            let iso = text.strip_prefix("PT").or(text.strip_prefix("pt"));
-            scaled(iso.unwrap_or(text), DURATIONS)
+            sum(&text.to_ascii_lowercase().trim_start_matches('p').replace('t', ""), DURATIONS)
         }
         Key::IsolationLevel => squash(text).strip_prefix("read").map(|level| format!("read_{level}")),
         _ => None,
@@ -197,8 +244,15 @@ fn convert(key: Key, text: &str) -> String {
     converted.unwrap_or_else(|| text.into())
 }
 
-fn scaled(text: &str, units: &[(&str, i64)]) -> Option<String> {
-    let (digits, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
-    let (_, factor) = units.iter().find(|row| row.0.eq_ignore_ascii_case(unit.trim()))?;
-    Some(digits.parse::<i64>().ok()?.checked_mul(*factor)?.to_string())
+/// Adds up numbers that each have one of `units`, as in `1m30s`.
+fn sum(mut text: &str, units: &[(&str, i64)]) -> Option<String> {
+    let mut total: i64 = 0;
+    while !text.is_empty() {
+        let (digits, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
+        let (unit, rest) = rest.split_at(rest.find(|c: char| c.is_ascii_digit()).unwrap_or(rest.len()));
+        let (_, factor) = units.iter().find(|row| row.0.eq_ignore_ascii_case(unit.trim()))?;
+        total = total.checked_add(digits.parse::<i64>().ok()?.checked_mul(*factor)?)?;
+        text = rest;
+    }
+    Some(total.to_string())
 }

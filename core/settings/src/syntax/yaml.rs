@@ -1,10 +1,12 @@
 //! Builds a tree from one YAML document, with limits on its depth and on its size after aliases are expanded.
+//!
+//! The parser accepts the indentation that Compose and Spring accept, although YAML 1.2 does not.
 
 use std::rc::Rc;
 
-use saphyr_parser::{Event, Parser};
+use granit_parser::{Event, Parser, StructureStyle};
 
-use super::Pair;
+use super::{Pair, Syntax};
 
 const MAX_DEPTH: usize = 32;
 const MAX_SIZE: usize = 20_000;
@@ -26,6 +28,7 @@ pub(crate) struct Node {
     pub(crate) text: String,
     pub(crate) children: Vec<Child>,
     is_mapping: bool,
+    is_flow: bool,
     size: usize,
     height: usize,
 }
@@ -58,26 +61,32 @@ pub(crate) fn parse(text: &str, offset: usize) -> Result<Rc<Node>, (usize, &'sta
         let line = offset + span.start.line();
 
         let (node, anchor) = match event {
-            Event::MappingStart(anchor, _) | Event::SequenceStart(anchor, _) => {
-                let is_mapping = matches!(event, Event::MappingStart(..));
-                open.push(Open { node: Node { line, is_mapping, size: 1, ..Node::default() }, anchor, key: None });
+            Event::MappingStart { style, anchor_id: anchor, .. }
+            | Event::SequenceStart { style, anchor_id: anchor, .. } => {
+                let is_mapping = matches!(event, Event::MappingStart { .. });
+                let is_flow = style == StructureStyle::Flow;
+                open.push(Open {
+                    node: Node { line, is_mapping, is_flow, size: 1, ..Node::default() },
+                    anchor,
+                    key: None,
+                });
                 if open.len() > MAX_DEPTH {
                     return Err((line, TOO_DEEP));
                 }
                 continue;
             }
-            Event::MappingEnd | Event::SequenceEnd => {
+            Event::MappingEnd { .. } | Event::SequenceEnd { .. } => {
                 let Open { mut node, anchor, .. } = open.pop().ok_or((line, INVALID))?;
                 node.merge();
                 total += 1;
                 (Rc::new(node), anchor)
             }
-            Event::Scalar(text, _, anchor, _) => {
+            Event::Scalar { value: text, anchor_id: anchor, .. } => {
                 let size = 1 + text.len() / BYTES_PER_NODE;
                 total += size;
                 (Rc::new(Node { line, text: text.into_owned(), size, ..Node::default() }), anchor)
             }
-            Event::Alias(id) => {
+            Event::Alias { anchor_id: id, .. } => {
                 // An alias inside its own anchor is not found, because that node is still open.
                 let (_, node) = anchors.iter().rfind(|anchor| anchor.0 == id).ok_or((line, INVALID))?;
                 total += node.size;
@@ -132,15 +141,16 @@ impl Node {
     }
 
     fn flatten(&self, path: &str, pairs: &mut Vec<Pair>) {
+        let parent = if path.is_empty() { String::new() } else { format!("{path}.") };
+        let syntax = if self.is_flow { Syntax::Flow } else { Syntax::Yaml };
         for Child { key, line, node } in &self.children {
             let path = match key.as_str() {
                 _ if key.is_empty() || path.len() + key.len() > MAX_PATH => path.into(),
-                _ if path.is_empty() => key.clone(),
-                _ => format!("{path}.{key}"),
+                _ => format!("{parent}{key}"),
             };
 
             if node.children.is_empty() {
-                pairs.push(Pair { key: path, value: node.text.clone(), line: *line });
+                pairs.push(Pair { key: path, parent: parent.clone(), ..Pair::new(key, &node.text, *line, syntax) });
             } else {
                 node.flatten(&path, pairs);
             }

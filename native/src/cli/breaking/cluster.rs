@@ -1,16 +1,18 @@
-//! Reads a topic's settings and replicas from any Kafka cluster, with Metadata and DescribeConfigs requests alone.
+//! Reads a topic's settings and replicas, and those of the offsets topic, from any Kafka cluster, with Metadata and DescribeConfigs requests alone.
 
-use lab_client::tool::admin::{TOPIC, Transport, describe_configs, describe_topics};
+use lab_client::tool::admin::{BROKER, TOPIC, Transport, describe_configs, describe_topics};
 use lab_common::sorted::SortedSet;
-use lab_settings::{Key, Origin, Setting, Value, Word};
+use lab_settings::{Key, Origin, Setting, Topic, Value, Word};
 
 use crate::{
     base::failure::{Failure, Outcome},
     client::admin::{Connections, Target, kafka_error},
 };
 
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
+
 /// Returns the settings of `topic`, with the replicas of its weakest partition.
-pub(super) fn settings(target: &Target, topic: &str) -> Outcome<Vec<Setting>> {
+pub(super) fn topic(target: &Target, topic: &str) -> Outcome<Topic> {
     let mut cluster = Connections::new(target);
     let described = describe_topics(&mut cluster, Some(&[topic]))?.pop().unwrap_or_default();
     if described.error_code != 0 {
@@ -30,8 +32,30 @@ pub(super) fn settings(target: &Target, topic: &str) -> Outcome<Vec<Setting>> {
     let mut values = vec![(Key::ReplicationFactor, number(factor)), (Key::Brokers, number(all.len()))];
     values.extend(racks.map(|racks| (Key::Racks, number(racks))));
 
-    let configs = describe_configs(&mut cluster, TOPIC, topic, false)?;
-    for key in [Key::MinInsyncReplicas, Key::UncleanLeaderElection, Key::RetentionMs] {
+    // The offsets topic keeps the replicas with which it was created, whatever the brokers' setting is now.
+    let offsets = describe_topics(&mut cluster, Some(&[OFFSETS_TOPIC]))?.pop().unwrap_or_default().partitions;
+    let offsets_factor = offsets.iter().map(|partition| partition.replica_nodes.len()).min();
+    values.extend(offsets_factor.map(|factor| (Key::OffsetsReplicationFactor, number(factor))));
+
+    let mut configs = describe_configs(&mut cluster, TOPIC, topic, false)?;
+    let is_compacted = configs.iter().any(|it| it.name == "cleanup.policy" && it.value.as_deref() == Some("compact"));
+    // A user who may not describe the brokers gets assumptions for their keys.
+    let of_broker =
+        brokers.first().map(|broker| describe_configs(&mut cluster, BROKER, &broker.node_id.to_string(), false));
+    configs.extend(
+        of_broker.and_then(Result::ok).unwrap_or_default().into_iter().filter(|it| it.name.starts_with("offsets.")),
+    );
+
+    let mut keys = vec![Key::MinInsyncReplicas, Key::UncleanLeaderElection, Key::OffsetsRetentionMinutes];
+    keys.extend(offsets_factor.is_none().then_some(Key::OffsetsReplicationFactor));
+    // Retention deletes nothing from a topic that is only compacted.
+    if is_compacted {
+        values.push((Key::RetentionMs, Value::Number(-1)));
+    } else {
+        keys.push(Key::RetentionMs);
+    }
+
+    for key in keys {
         // Some hosted services leave keys out. Those stay assumptions, and are shown as such.
         let Some(text) = configs.iter().find(|it| it.name == key.name()).and_then(|it| it.value.as_deref()) else {
             continue;
@@ -45,5 +69,8 @@ pub(super) fn settings(target: &Target, topic: &str) -> Outcome<Vec<Setting>> {
             .push((key, value.ok_or_else(|| Failure::new(format!("the cluster reports an invalid {}", key.name())))?));
     }
 
-    Ok(values.into_iter().map(|(key, value)| Setting { key, value, origin: Origin::Cluster }).collect())
+    let settings = values.into_iter().map(|(key, value)| Setting { key, value, origin: Origin::Cluster }).collect();
+    let limits_size =
+        configs.iter().any(|it| it.name == "retention.bytes" && it.value.as_deref().is_some_and(|it| it != "-1"));
+    Ok(Topic { name: topic.into(), settings, limits_size: limits_size && !is_compacted })
 }

@@ -1,15 +1,19 @@
 //! The result of a search, which grows while that runs.
 
-use lab_break::{Finding, MAX_FAULTS, text};
-use lab_common::text::count;
-use lab_settings::{Origin, Reading};
+use lab_break::{Finding, MAX_FAULTS, Verdict, shown, text};
+use lab_common::{order::Order, text::count};
+use lab_settings::Reading;
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::{ScreenProps, State, finding, on, reading};
+use super::{ScreenProps, State, finding, on, reading, replay};
 use crate::{
-    base::{hooks::use_heading, route::BREAK},
+    base::{
+        hooks::use_heading,
+        route::{self, BREAK},
+    },
     state::breaking::{Edit, Search},
+    views::widgets::command::{Command, use_copy_button},
 };
 
 #[component]
@@ -20,10 +24,16 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
         heading.cast::<Element>().iter().for_each(|heading| heading.scroll_into_view_with_bool(false));
     });
 
+    let link = state.link().map(|link| route::absolute("", &format!("break={link}")));
+    let (copy, copied) =
+        use_copy_button(&link.clone().unwrap_or_default().into(), &"Copy a link to this result".into(), "link");
+    let share = link.map(|_| html! { <>{ copy }{ copied }</> });
+
     let Some(read) = state.read() else { return Html::default() };
     let report = &state.report;
     let open = report.findings.get(state.selected);
-    let [nothing, caveat] = text::nothing_found(report);
+    let verdict = Verdict::of(read, report, &[]);
+    let [nothing, caveat] = text::without_findings(read, report, verdict);
     let title = match (open, &state.search) {
         (Some(finding), _) => text::headline(finding),
         (None, Search::Done) => nothing,
@@ -41,13 +51,14 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
     html! {
         <>
             <h1 ref={heading} tabindex="-1">{ title }</h1>
-            { status(state, caveat) }
+            { status(state, caveat, share) }
+            { reading::gaps(state, read) }
             <div class={classes!("bk-result", open.is_none().then_some("is-empty"))}>
                 <div class="bk-list">
                     <div role="group" aria-label="Findings">{ for report.findings.iter().enumerate().map(item) }</div>
                     if state.search == Search::Done {
-                        { text::kept(report, &read.settings).map(|text| html! { <small>{ text }</small> }) }
-                        { text::automatic_commits(report, &read.settings).map(|text| html! { <p class="bk-remark">{ text }</p> }) }
+                        { next_step(state, read, verdict) }
+                        { text::automatic_commits(read, report).map(|text| html! { <p class="bk-remark">{ text }</p> }) }
                         { limits(state) }
                     }
                 </div>
@@ -58,7 +69,29 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
     }
 }
 
-fn status(state: &State, caveat: String) -> Html {
+/// Renders what leads on from a complete search: all changes together, or the check of the user's code.
+fn next_step(state: &State, read: &Reading, verdict: Verdict) -> Html {
+    let findings = &state.report.findings;
+    match verdict {
+        Verdict::Found => html! {
+            <div class="bk-all">
+                if findings.len() > 1 { <h2>{ "All changes together" }</h2>{ finding::differences(state, read, findings) } }
+                if state.shared.is_none() {
+                    <button class="ui-button" onclick={on(state, || Edit::Repair)}>{ "Apply to my settings, and check again" }</button>
+                }
+            </div>
+        },
+        Verdict::NothingFound => html! {
+            <div class="bk-all">
+                <h2>{ "Check your code too" }</h2>
+                <Command text={shown::chaos(&read.subjects[0].settings, None)} label="Copy the chaos command" />
+            </div>
+        },
+        Verdict::Incomplete => Html::default(),
+    }
+}
+
+fn status(state: &State, caveat: String, share: Option<Html>) -> Html {
     let report = &state.report;
     let found = count(report.findings.len(), "finding");
     let plans = format!("{} of {}", report.plans_run, count(report.plans, "plan"));
@@ -76,16 +109,21 @@ fn status(state: &State, caveat: String) -> Html {
     let value = (report.plans_run < report.plans).then(|| report.plans_run.to_string());
     let max_faults = Some(state.max_faults);
     html! {
-        <p class="bk-lead">
-            <span role="status">{ text }</span>{ " " }
+        <div class="bk-lead">
+            <span role="status">if state.is_repaired { { "The changes are applied. " } }{ text }</span>{ " " }
             if state.search == Search::Running {
                 <progress aria-label="Search" max={report.plans.to_string()} {value} />
                 <button class="bk-link" onclick={on(state, || Edit::Cancel)}>{ "Cancel" }</button>
             } else {
                 if state.search != Search::Done { <button class="bk-link" onclick={on(state, move || Edit::Start { max_faults })}>{ "Search again" }</button>{ " · " } }
-                <a href={BREAK}>{ "Edit the settings" }</a>
+                <a href={BREAK}>{ match () {
+                    () if state.shared.is_some() => "Check your own settings",
+                    () if state.is_repaired => "See the changed settings",
+                    () => "Edit the settings",
+                } }</a>
+                { share }
             }
-        </p>
+        </div>
     }
 }
 
@@ -93,7 +131,7 @@ fn limits(state: &State) -> Html {
     let report = &state.report;
     let limit = |limit: &Finding| {
         let text = format!("{}.", text::headline(limit));
-        html! { <li><b>{ count(limit.plan().faults, "fault") }</b><span>{ text }{ " " }{ finding::link("", &limit.scenario, &limit.narrative, "Play it".into()) }</span></li> }
+        html! { <li><b>{ count(limit.plan().faults, "fault") }</b><span>{ text }{ " " }{ replay::link("", &replay::of(limit), "Play it".into()) }</span></li> }
     };
     html! {
         <details class="bk-limits" open={report.findings.is_empty()}>
@@ -109,14 +147,15 @@ fn limits(state: &State) -> Html {
 }
 
 fn assumptions(state: &State, read: &Reading) -> Html {
-    let principal = text::PRINCIPAL.map(|key| read.settings.get(key));
-    let assumed =
-        Vec::from_iter(principal.into_iter().filter(|it| matches!(it.origin, Origin::Assumed | Origin::Chosen)));
+    let mut assumed = shown::assumed(read);
+    assumed.extend(state.options.overrides.iter().filter(|it| it.key.is_principal() && state.shared.is_none()));
+    assumed.order_by_key(|it| it.key);
+    assumed.dedup_by_key(|it| it.key);
     html! {
         <>
             if !assumed.is_empty() {
                 <div class="bk-assumed" role="group" aria-label="Assumptions">
-                    <b>{ "Assumed, not pasted:" }</b>
+                    <b>{ "Assumed or chosen:" }</b>
                     <>{ for assumed.into_iter().map(|setting| reading::choice(state, setting, true)) }</>
                 </div>
             }
@@ -124,7 +163,7 @@ fn assumptions(state: &State, read: &Reading) -> Html {
             <details class="bk-limits bk-read"><summary>{ reading::heading(read) }</summary>{ reading::settings(state, read, true) }</details>
             <details class="bk-limits">
                 <summary>{ "How the runs differ from your system" }</summary>
-                { for text::simplifications(&read.settings).into_iter().map(|text| html! { <p>{ text }</p> }) }
+                { for shown::simplifications(read).into_iter().map(|text| html! { <p>{ text }</p> }) }
             </details>
         </>
     }

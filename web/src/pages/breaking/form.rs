@@ -1,7 +1,7 @@
 //! The form into which the user pastes settings.
 
-use lab_settings::{EXAMPLES, FORMS, MAX_FILES};
-use web_sys::HtmlTextAreaElement;
+use lab_settings::{Client, EXAMPLES, FORMS, MAX_FILES};
+use web_sys::{HtmlSelectElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
 use super::{ScreenProps, State, TITLE, on, reading};
@@ -42,6 +42,7 @@ pub(super) fn Form(ScreenProps { state }: &ScreenProps) -> Html {
             <div class="bk-two">
                 <div class="bk-files">
                     { for (0..state.files.len()).map(|index| field(state, index)) }
+                    { library(state) }
                     <p class="bk-note"><Glyph name="lock" />{ "This text is not sent, saved or put into links." }</p>
                 </div>
                 <div class="ui-card bk-read">
@@ -49,13 +50,13 @@ pub(super) fn Form(ScreenProps { state }: &ScreenProps) -> Html {
                         _ if *is_help_open => help(state, &is_help_open),
                         None => examples(state, &is_help_open),
                         Some(Ok(read)) => html! {
-                            <><h2>{ reading::heading(read) }</h2>{ reading::remarks(state, read) }{ reading::settings(state, read, false) }</>
+                            <><h2>{ reading::heading(read) }</h2>{ reading::gaps(state, read) }{ reading::remarks(state, read) }{ reading::settings(state, read, false) }</>
                         },
                         Some(Err(error)) => html! {
                             <div role="alert">
-                                <h2>{ error.place.map_or("These settings cannot be read".into(), |(file, line)| format!("Check {}", reading::place(state, file, line))) }</h2>
+                                <h2>{ error.place.map_or("These settings cannot be read".into(), |place| format!("Check {}", reading::places(state)(place))) }</h2>
                                 <p class="warn">{ formatted(&error.text) }</p>
-                                if !state.chosen.is_empty() { <button class="ui-button" onclick={on(state, || Edit::UndoChoices)}>{ "Undo my choices" }</button> }
+                                if !state.options.overrides.is_empty() { <button class="ui-button" onclick={on(state, || Edit::UndoChoices)}>{ "Undo my choices" }</button> }
                             </div>
                         },
                     } }
@@ -86,6 +87,30 @@ fn field(state: &State, index: usize) -> Html {
     }
 }
 
+/// Renders the menu that names the library whose defaults apply to properties.
+fn library(state: &State) -> Html {
+    let option = |client: Option<Client>| {
+        let title = match client {
+            None => "As the text shows, or else Java",
+            Some(Client::Librdkafka) => "librdkafka (.NET, Go, Python, Rust)",
+            Some(client) => client.title(),
+        };
+        html! { <option selected={client == state.options.client}>{ title }</option> }
+    };
+
+    let edit = state.dispatcher();
+    let onchange = move |event: Event| {
+        let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index() as usize;
+        edit.dispatch(Edit::Client(index.checked_sub(1).map(|index| Client::ALL[index])));
+    };
+    html! {
+        <label class="bk-library">
+            { "Client library" }
+            <select {onchange}>{ option(None) }{ for Client::ALL.iter().copied().map(Some).map(option) }</select>
+        </label>
+    }
+}
+
 fn examples(state: &State, is_help_open: &UseStateHandle<bool>) -> Html {
     let example = |example: &lab_settings::Example| {
         let text = example.text;
@@ -96,7 +121,7 @@ fn examples(state: &State, is_help_open: &UseStateHandle<bool>) -> Html {
         });
         html! { <button class="ui-button" {onclick}>{ example.title }</button> }
     };
-    let heading = if state.reading.is_none() {
+    let heading = if state.files.iter().all(|text| text.trim().is_empty()) {
         "No service at hand? Try an example"
     } else {
         "Replace your text with an example"

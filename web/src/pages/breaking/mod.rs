@@ -4,17 +4,13 @@ mod finding;
 mod findings;
 mod form;
 mod reading;
+mod replay;
 
-use lab_break::NarrativeLine;
-use lab_common::text::tenths;
-use lab_runtime::machine::Time;
 use yew::prelude::*;
 
+pub(crate) use self::replay::narrated;
 use crate::{
-    base::{
-        icon::Glyph,
-        route::{BREAK, FINDINGS},
-    },
+    base::route::{BREAK, FINDINGS},
     state::breaking::{Breaking, Edit, Search, use_breaking},
 };
 
@@ -27,7 +23,8 @@ type State = UseReducerHandle<Breaking>;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct BreakPageProps {
-    pub shows_findings: bool,
+    /// What follows `#break=`.
+    pub place: AttrValue,
 }
 
 #[derive(Properties, PartialEq)]
@@ -38,15 +35,29 @@ struct ScreenProps {
 #[component]
 pub(crate) fn BreakPage(props: &BreakPageProps) -> Html {
     let state = use_breaking();
-    let shows_findings = props.shows_findings && state.search != Search::NotStarted;
+    let is_own = FINDINGS.ends_with(&format!("={}", props.place));
+    let shows_findings = !props.place.is_empty() && state.search != Search::NotStarted;
 
-    // Findings do not outlast a reload, or a change that the reader rejects.
-    use_effect_with((props.shows_findings, shows_findings), |(is_addressed, is_shown)| {
-        if *is_addressed && !is_shown {
-            let _ = gloo::utils::window().location().replace(BREAK);
+    let edit = state.dispatcher();
+    use_effect_with((props.place.clone(), is_own), move |(place, is_own)| {
+        if !is_own {
+            edit.dispatch(if place.is_empty() { Edit::Close } else { Edit::Open(place.to_string()) });
         }
-        gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
     });
+
+    // The address of a result shows it to anyone. That of a search which is gone leads to the form.
+    let latest = use_mut_ref(|| state.link());
+    use_effect_with((state.link(), is_own, shows_findings), move |(link, is_own, shows_findings)| {
+        let is_new = latest.replace(link.clone()) != *link;
+        let address = match link {
+            Some(link) if *shows_findings && (*is_own || is_new) => format!("{BREAK}={link}"),
+            _ if *is_own && !shows_findings => BREAK.into(),
+            _ => return,
+        };
+        let _ = gloo::utils::window().location().replace(&address);
+    });
+    use_effect_with(shows_findings, |_| gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0));
+
     html! {
         <main class="bk" id="cluster" tabindex="-1" aria-label={TITLE}>
             if shows_findings { <findings::Findings {state} /> } else { <form::Form {state} /> }
@@ -58,25 +69,4 @@ pub(crate) fn BreakPage(props: &BreakPageProps) -> Html {
 fn on(state: &State, edit: impl Fn() -> Edit + 'static) -> Callback<MouseEvent> {
     let state = state.dispatcher();
     Callback::from(move |_| state.dispatch(edit()))
-}
-
-/// Renders, above the Sandbox's picture, the sentence of a narrative that holds at `now`.
-pub(crate) fn narrated(narrative: &[NarrativeLine], now: Time) -> Html {
-    let narrated = narrative.partition_point(|line| line.at <= now);
-    let is_over = narrated == narrative.len();
-    // The sentences of one instant stand together, but the last one stands alone.
-    let latest = narrative[..narrated].last().map(|line| line.at);
-    let lines = narrative[if is_over { narrated - 1 } else { 0 }..narrated]
-        .iter()
-        .filter(|line| latest.is_some_and(|latest| latest.ms_since(line.at) < 100));
-
-    html! {
-        <div class={classes!("bk-narrated", is_over.then_some("is-over"))}>
-            <p role="status" aria-label="Narrative">
-                if let Some(at) = latest { <time>{ tenths(at.as_ms()) }</time> } else { { "The first fault is about to happen." } }
-                { for lines.map(|line| format!(" {}", line.text)) }
-            </p>
-            <a class="ui-quiet" href={FINDINGS} aria-label="Back to the findings"><Glyph name="left" />{ "Findings" }</a>
-        </div>
-    }
 }

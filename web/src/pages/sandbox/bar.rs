@@ -47,7 +47,12 @@ pub(super) fn Bar(BarProps { snapshot, ui, controls, children }: &BarProps) -> H
 
     html! {
         <div class="sb-bar">
-            <HealthLine snapshot={snapshot.clone()} focus={ui.partition.clone()} has_why=true />
+            // A replay has its own narrative, which a healthy cluster at its end would seem to contradict.
+            if snapshot.narrative.is_some() {
+                <div class="ui-health"><Glyph name="info" /><p>{ "A replay of Break my settings" }</p></div>
+            } else {
+                <HealthLine snapshot={snapshot.clone()} focus={ui.partition.clone()} has_why=true />
+            }
             if let Some(at) = shared_at { <span class="badge lead sb-shared" role="note" aria-label="Shared moment">{ format!("Shared moment at {}", pace::seconds(at)) }</span> }
             if let Some(live) = live {
                 <span class="badge lead">{ live }</span>

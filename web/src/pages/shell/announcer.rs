@@ -97,7 +97,11 @@ fn callouts(lab: &Lab, snapshot: &Snapshot, focus: &TopicPartition) -> Vec<Callo
         // A question's premise must not be explained. Its form announces the verdict.
         let has_question =
             snapshot.interview.is_some() || snapshot.course.as_ref().is_some_and(|course| course.active.is_some());
-        return if has_question { Vec::new() } else { lab.narration(snapshot, focus).narratives.concat() };
+        return if has_question || snapshot.narrative.is_some() {
+            Vec::new()
+        } else {
+            lab.narration(snapshot, focus).narratives.concat()
+        };
     };
     let notes = step.picture.rows.iter().flat_map(|row| &row.notes).filter(|note| note.is_due);
     notes

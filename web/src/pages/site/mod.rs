@@ -44,9 +44,7 @@ pub(crate) fn DocumentPage(props: &DocumentProps) -> Html {
     let (section, page) = match &props.document {
         Document::Course(path) => (Section::Course, html! { <course::CoursePage path={path.clone()} /> }),
         Document::Challenge(name) => (Section::Course, html! { <ChallengePage name={name.clone()} /> }),
-        Document::Break { shows_findings } => {
-            (Section::Sandbox, html! { <BreakPage shows_findings={*shows_findings} /> })
-        }
+        Document::Break(place) => (Section::Sandbox, html! { <BreakPage place={place.clone()} /> }),
         Document::Report => (Section::Course, html! { <ReportPage /> }),
         Document::Design(name) => (Section::Interview, html! { <DesignPage name={name.clone()} /> }),
         Document::Handbook(place) => (Section::Handbook, html! { <handbook::Handbook place={place.clone()} /> }),
@@ -55,7 +53,7 @@ pub(crate) fn DocumentPage(props: &DocumentProps) -> Html {
     let title = match &props.document {
         Document::Course(_) => Some("Course"),
         Document::Challenge(name) => Some(challenge::listing(name).map_or("Challenges", |it| &it.title)),
-        Document::Break { .. } => Some(breaking::TITLE),
+        Document::Break(_) => Some(breaking::TITLE),
         Document::Report => Some("Report"),
         Document::Design(name) => {
             Some(listings().iter().find(|it| it.name == name).map_or("System design", |it| it.title))

@@ -19,7 +19,7 @@ pub(crate) enum Job {
     /// Reports a [`SeedResult`] for each seed.
     Seeds(Task),
     /// Reports the [`lab_break::Report`] after each run, and last the complete one.
-    Break { settings: Settings, max_faults: u32 },
+    Break { settings: Vec<Settings>, max_faults: u32 },
 }
 
 /// The comparison of a setting: simulate `session` twice for each of `seeds`, once unchanged and once with the scenario
@@ -46,7 +46,7 @@ pub(crate) fn work() -> bool {
             Some(Job::Seeds(task)) => run_seeds(&task, &tell),
             Some(Job::Break { settings, max_faults }) => {
                 let report = |report: &Report| send(Ok(report), &tell);
-                lab_break::search(&settings, max_faults, &mut |it| report(it)).map(|it| report(&it))
+                lab_break::search(&settings, max_faults, None, &mut |it| report(it)).map(|it| report(&it))
             }
         };
         result.unwrap_or_else(|why| send::<()>(Err(why), &tell));

@@ -5,7 +5,6 @@ use std::{
     rc::Rc,
 };
 
-use lab_break::NarrativeLine;
 use lab_diagnosis::moves::Preset;
 use lab_runtime::machine::Time;
 
@@ -14,7 +13,7 @@ use crate::{
     base::route::{self, SANDBOX},
     state::{
         backend::{Session, Sim},
-        lab::{Lab, simulate},
+        lab::{Lab, Replay, simulate},
         saved::run,
         settings::Settings,
         ui::Dock,
@@ -28,12 +27,12 @@ thread_local! {
     /// The preset whose link the user has just pressed.
     static CHOSEN: Cell<Option<&'static Preset>> = const { Cell::new(None) };
     /// The narrative whose link the user has just pressed, with that address.
-    static NARRATIVE: RefCell<Option<(String, Rc<[NarrativeLine]>)>> = const { RefCell::new(None) };
+    static NARRATIVE: RefCell<Option<(String, Rc<Replay>)>> = const { RefCell::new(None) };
 }
 
-/// Lets the run at `address` play with the narrative `lines` when it opens.
-pub(crate) fn narrate_when_opened(address: &str, lines: Rc<[NarrativeLine]>) {
-    NARRATIVE.set(Some((address.trim_start_matches('#').into(), lines)));
+/// Lets the run at `address` play with the narrative of `replay` when it opens.
+pub(crate) fn narrate_when_opened(address: &str, replay: Rc<Replay>) {
+    NARRATIVE.set(Some((address.trim_start_matches('#').into(), replay)));
     run::set_tools_open(false);
 }
 
@@ -75,9 +74,9 @@ pub(super) fn open(fragment: &str) -> (Lab, Option<String>) {
         let fallback = resume_run(&run::current()).or_else(|_| start_run(SANDBOX));
         (fallback.expect("the default scenario exists").0, Some(format!("{error}. Opened the sandbox instead.")))
     });
-    if let Some((_, lines)) = NARRATIVE.take().filter(|(address, _)| address == fragment) {
+    if let Some((_, replay)) = NARRATIVE.take().filter(|(address, _)| address == fragment) {
         lab.workspace().shared_at = None;
-        lab.narrate(lines);
+        lab.narrate(replay);
     }
     if commands.is_some() {
         run::set_tools_open(true);

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_break::NarrativeLine;
+use lab_break::{Harm, NarrativeLine};
 use lab_runtime::machine::Time;
 
 use super::{Lab, State};
@@ -11,8 +11,18 @@ use super::{Lab, State};
 pub(crate) const LEAD_MS: u64 = 1000;
 const AFTERMATH_MS: u64 = 2500;
 
+/// A run of Break my settings, with the sentences that tell it.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Replay {
+    pub scenario: String,
+    pub lines: Vec<NarrativeLine>,
+    pub harm: Option<Harm>,
+    /// The same faults with the repair.
+    pub repaired: Option<Rc<Self>>,
+}
+
 pub(super) struct Narrative {
-    pub lines: Rc<[NarrativeLine]>,
+    pub replay: Rc<Replay>,
     /// Whether playback has stopped at the end. It then goes on as usual.
     is_over: bool,
 }
@@ -27,9 +37,9 @@ impl State {
         let now = self.backend.now();
         self.playback.note_activity(now);
 
-        let narrated = narrative.lines.partition_point(|line| line.at <= now);
-        let since_ms = narrative.lines[..narrated].last().map_or(0, |line| now.ms_since(line.at));
-        match narrative.lines.get(narrated) {
+        let narrated = narrative.replay.lines.partition_point(|line| line.at <= now);
+        let since_ms = narrative.replay.lines[..narrated].last().map_or(0, |line| now.ms_since(line.at));
+        match narrative.replay.lines.get(narrated) {
             None if since_ms >= LEAD_MS => {
                 narrative.is_over = true;
                 self.playback.pause();
@@ -43,10 +53,10 @@ impl State {
 }
 
 impl Lab {
-    /// Tells the run on screen with `lines`, and plays it unless the user prefers less motion.
-    pub(crate) fn narrate(&self, lines: Rc<[NarrativeLine]>) {
+    /// Tells the run on screen with `replay`, and plays it unless the user prefers less motion.
+    pub(crate) fn narrate(&self, replay: Rc<Replay>) {
         let state = &mut *self.0.state.borrow_mut();
-        state.narrative = Some(Narrative { lines, is_over: false });
+        state.narrative = Some(Narrative { replay, is_over: false });
         if state.ctx.has_motion() && !state.playback.is_fast_forwarding() {
             state.playback.press(true, state.backend.now());
         }

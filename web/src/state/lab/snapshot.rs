@@ -2,7 +2,6 @@
 
 use std::rc::Rc;
 
-use lab_break::NarrativeLine;
 use lab_diagnosis::moves::Moment;
 use lab_lessons::format::scene::Scene;
 use lab_picture::frame::{Frame, PaceLabel};
@@ -79,7 +78,7 @@ pub(crate) struct Snapshot {
     pub interview: Option<Rc<InterviewView>>,
     pub(crate) quiz: Option<Rc<QuizView>>,
     /// The narrative of a finding of Break my settings, until the user changes the run.
-    pub(crate) narrative: Option<Rc<[NarrativeLine]>>,
+    pub(crate) narrative: Option<Rc<super::Replay>>,
 }
 
 impl Snapshot {

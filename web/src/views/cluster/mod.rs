@@ -158,6 +158,10 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
         lab.lesson().is_none() && props.callouts.is_none() && props.question.is_none() && !snapshot.hides_fault();
     subject::use_lead(narration.lead.clone().filter(|_| lab.lesson().is_none()));
     let strip = |is_reserved: bool| {
+        // A replay's narrative is above the picture.
+        if is_guided && snapshot.narrative.is_some() {
+            return Html::default();
+        }
         if is_guided {
             return html! { <Sentence snapshot={snapshot.clone()} ui={props.ui.clone()} narration={narration.clone()} /> };
         }
