@@ -15,6 +15,8 @@ pub(crate) const MAX_IDEMPOTENT_IN_FLIGHT: i64 = 5;
 const MAX_IN_FLIGHT: i64 = 1000;
 /// The time that the consumer needs for a record, unless a plan slows it down.
 pub(crate) const PROCESSING_MS: i64 = 100;
+/// A poll returns no more than one fetch, whose default limit of 1 MiB for a partition holds fewer records.
+const MAX_POLL_RECORDS: i64 = 100_000;
 /// The longest poll that runs without being scaled.
 const MAX_POLL_MS: i64 = 400_000;
 /// The default of `group.max.session.timeout.ms`. Brokers reject a longer session, so no plan waits for one.
@@ -27,6 +29,7 @@ pub(crate) const OUTAGE_DAYS: i64 = 3;
 const MIN_RETENTION_MS: i64 = 5000;
 
 const OUTAGE: &str = "where a minute stands for a day";
+const POLL: &str = "where one fetch fills the poll, and shrinks along with its time limit";
 
 /// An earlier member, which leaves the group with committed offsets before the first fault.
 const PREDECESSOR: &str = "consumer B subscribe=orders group.id=billing processing=100 commit=after \
@@ -66,9 +69,8 @@ pub(crate) fn simulated(settings: &Settings, plan: &Plan, key: Key) -> Option<Si
 
         Key::RetentionMs if own >= 0 => ((own / MINUTES_PER_DAY).max(MIN_RETENTION_MS), OUTAGE),
         Key::OffsetsRetentionMinutes => ((own / MINUTES_PER_DAY).max(1), OUTAGE),
-        Key::MaxPollRecords | Key::MaxPollIntervalMs if plan.shape == Shape::FullPoll => {
-            ((own / poll_scale(settings)).max(1), "where the poll and its time limit shrink alike")
-        }
+        Key::MaxPollRecords if plan.shape == Shape::FullPoll => (poll_records(settings) / poll_scale(settings), POLL),
+        Key::MaxPollIntervalMs if plan.shape == Shape::FullPoll => (own / poll_scale(settings), POLL),
         Key::ReplicaLagTimeMaxMs if plan.shape == Shape::LoneLeader => {
             (own.min(number(&Settings::recommended(), key)), "to shorten the wait until the ISR shrinks")
         }
@@ -98,9 +100,13 @@ fn delivery_ms(settings: &Settings) -> i64 {
     Some(number(settings, Key::DeliveryTimeoutMs)).filter(|ms| *ms > 0).unwrap_or(i32::MAX.into())
 }
 
+fn poll_records(settings: &Settings) -> i64 {
+    number(settings, Key::MaxPollRecords).min(MAX_POLL_RECORDS)
+}
+
 /// Returns how long the consumer works on a full poll, until it has finished or has been removed from its group.
 fn poll_ms(settings: &Settings) -> i64 {
-    (number(settings, Key::MaxPollRecords) * PROCESSING_MS).min(number(settings, Key::MaxPollIntervalMs))
+    (poll_records(settings) * PROCESSING_MS).min(number(settings, Key::MaxPollIntervalMs))
 }
 
 fn poll_scale(settings: &Settings) -> i64 {
@@ -110,7 +116,7 @@ fn poll_scale(settings: &Settings) -> i64 {
 /// Returns the number of records that wait for a full poll. Those beyond the time limit would add nothing.
 pub(crate) fn backlog(settings: &Settings) -> i64 {
     let scale = poll_scale(settings);
-    (number(settings, Key::MaxPollRecords) / scale).min(poll_ms(settings) / scale / PROCESSING_MS + 100)
+    (poll_records(settings) / scale).min(poll_ms(settings) / scale / PROCESSING_MS + 100)
 }
 
 /// Returns how much longer `plan` lasts under `settings`, from its step [`When::Stretched`](crate::plan::When) on.

@@ -79,6 +79,7 @@ fn each_weakness_of_a_consumer_is_found_and_repaired() {
     check_weakness("auto.offset.reset=none", "", &["new-group:blocked auto.offset.reset=earliest"]);
     check_weakness("max.poll.interval.ms=30000", "", &["slow-consumer:duplicated max.poll.records=30"]);
     check_weakness("max.poll.records=10000", "", &["full-poll:duplicated max.poll.records=500"]);
+    check_weakness("max.poll.records=2147483647 max.poll.interval.ms=2147483647", "", &[]);
     check_weakness("session.timeout.ms=180000", "", &["consumer-crash:blocked session.timeout.ms=45000"]);
     check_weakness(
         "transactional.id=a isolation.level=read_uncommitted",
