@@ -69,7 +69,7 @@ mod tests {
         let set_password = "type kafka-configs --alter --entity-type users --entity-name eve \
             --add-config SCRAM-SHA-256=[password=MadeUp2]";
         let lines = [set_password, "configure 1001 sasl.password MadeUp2", "configure 1001 sasl.password MadeUp1"];
-        let sim = Sim::after("sandbox,secure,user eve password=MadeUp1,topic spare", &lines);
+        let sim = Sim::after("secure,user eve password=MadeUp1,topic spare", &lines);
         let describe = |link: &str| {
             let session = Session::from_link(link).expect("a link");
             format!("{} {:?}", session.scenario, session.actions)

@@ -67,8 +67,8 @@ pub(super) fn open(fragment: &str) -> (Lab, Option<String>) {
     let opened = match run::to_resume(fragment) {
         Some(address) => resume_run(&address),
         // Pressing a preset again leads back to what the user did there.
-        None if CHOSEN.get().is_some() && run::has_work(fragment) => resume_run(fragment),
-        None => start_run(&run::vacant_address(fragment)),
+        None if CHOSEN.get().is_some() && has_work(fragment) => resume_run(fragment),
+        None => start_run(&vacant_address(fragment)),
     };
     let (lab, message) = opened.unwrap_or_else(|error| {
         let fallback = resume_run(&run::current()).or_else(|_| start_run(SANDBOX));
@@ -106,6 +106,17 @@ fn resume_run(address: &str) -> Result<(Lab, Option<String>), String> {
         Some(lab)
     };
     in_memory.or_else(stored).map_or_else(|| start_run(address), |lab| Ok((lab, None)))
+}
+
+/// Whether a run is stored under `address` in which something was done.
+fn has_work(address: &str) -> bool {
+    let session = run::load(address).and_then(|(link, _)| Session::from_link(&link).ok());
+    session.is_some_and(|it| !it.actions.is_empty()) || run::load_branches(address).is_some()
+}
+
+/// Returns the address under which a new run of `fragment` can be stored. The Back button still leads to earlier ones.
+fn vacant_address(fragment: &str) -> String {
+    run::addresses(fragment).find(|address| !has_work(address)).expect("the numbers have no end")
 }
 
 fn start_run(address: &str) -> Result<(Lab, Option<String>), String> {

@@ -128,8 +128,8 @@ mod tests {
         let lessons = ["acks", "first-record", "how-many-partitions"];
         assert_eq!(Vec::from_iter(saved.lessons.keys()), lessons);
         assert_eq!(lessons.map(|name| status(&saved, name)), [Status::InProgress, Status::Done, Status::InProgress]);
-        // The position in `first-record` is more recent than that in `read-again`.
-        assert_eq!(lessons.map(|name| step(&saved, name)), [Some("wall"), Some("stream"), Some("reorder")]);
+        // The position in `read-again` is further in the merged lesson than that in `first-record`.
+        assert_eq!(lessons.map(|name| step(&saved, name)), [Some("wall"), Some("why"), Some("reorder")]);
         let acks = entry("acks").expect("a lesson");
         assert_eq!(Some(saved.resume_step(acks)), acks.step_index("wall"));
         assert_eq!(saved.first_answers.get("acks/wall"), Some(&false));

@@ -3,7 +3,6 @@
 //! A run is stored under the address at which it started, such as `sandbox`, `scenario=groups` or `s=...`.
 
 use lab_runtime::machine::Time;
-use lab_sim::sim::Session;
 use wasm_bindgen::JsValue;
 
 use crate::base::{
@@ -33,16 +32,9 @@ pub(crate) fn load_branches(address: &str) -> Option<String> {
     Storage::Session.get(&branches_key(address))
 }
 
-/// Whether a run is stored under `address` in which something was done.
-pub(crate) fn has_work(address: &str) -> bool {
-    let session = load(address).and_then(|(link, _)| Session::from_link(&link).ok());
-    session.is_some_and(|it| !it.actions.is_empty()) || load_branches(address).is_some()
-}
-
-/// Returns the address under which a new run of `fragment` can be stored. The Back button still leads to earlier ones.
-pub(crate) fn vacant_address(fragment: &str) -> String {
-    let mut addresses = std::iter::once(fragment.to_owned()).chain((2..).map(|n| format!("{fragment}{NUMBER}{n}")));
-    addresses.find(|address| !has_work(address)).expect("the numbers have no end")
+/// Returns the endless series of addresses under which runs of `fragment` are stored.
+pub(crate) fn addresses(fragment: &str) -> impl Iterator<Item = String> {
+    std::iter::once(fragment.to_owned()).chain((2..).map(move |n| format!("{fragment}{NUMBER}{n}")))
 }
 
 /// Returns the URL fragment at which the run under `address` started.
