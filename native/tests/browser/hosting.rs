@@ -332,7 +332,7 @@ async fn unreadable_progress_erases_nothing() {
     let dialog = until_shown(&page, "document.querySelector('.dialog').innerText", "the limits: answers[0]").await;
     assert!(dialog.contains("storage is blocked or full"), "{dialog}");
     page.screenshot("storage-full").await;
-    assert_eq!(saved_file(&page).await["places"].as_object().map(serde_json::Map::len), Some(13));
+    assert_eq!(saved_file(&page).await["places"].as_object().map(serde_json::Map::len), Some(14));
     assert_eq!(page.eval(STORED).await, before);
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;

@@ -112,7 +112,13 @@ impl<'a> Learner<'a> {
             page.press_button("Lock in").await;
             page.until("the lock", "!!document.querySelector('.dr-question.is-locked')", |it| it == true).await;
         }
-        page.eval(&format!("(document.querySelector('.dr-press') ?? {PRIMARY}).focus()")).await;
+        // A real cluster keeps running, so a step that only watches may be over before the press.
+        let button = format!("(document.querySelector('.dr-press') ?? {PRIMARY})");
+        if page.eval("location.hash.startsWith('#live')").await == true {
+            page.eval(&format!("{button}.innerText.trim() === 'Next' || {button}.click()")).await;
+            return;
+        }
+        page.eval(&format!("{button}.focus()")).await;
         page.press("Enter").await;
     }
 

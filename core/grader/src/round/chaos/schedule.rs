@@ -479,6 +479,7 @@ mod tests {
 
         lab.state().observed.topics.0.insert(Uuid([1; 16]), "counts-changelog".into());
         injector.left_out.push((fault, injector.exemption(fault).unwrap()));
+        injector.exempt.push(fault);
         injector.report();
         let notes = lab.state().notes.join("\n");
         let note = "Not injected: new-partitions, because the name of the topic counts-changelog suggests state";
