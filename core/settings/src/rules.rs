@@ -157,6 +157,17 @@ fn other_producer(settings: &mut Settings, client: Client) -> Result<(), Error> 
     Ok(())
 }
 
+/// Whether `client` has no delivery timeout, and the pauses between its retries add up to less than a slow failover.
+pub(crate) fn has_few_retries(settings: &Settings, client: Client) -> bool {
+    const FAILOVER_MS: i64 = 30_000;
+    let first_ms = number(settings, Key::RetryBackoffMs).max(1);
+    let longest_ms = number(settings, Key::RetryBackoffMaxMs).max(first_ms);
+
+    let pauses = std::iter::successors(Some(first_ms), |ms| Some(ms.saturating_mul(2).min(longest_ms)));
+    let total_ms = pauses.take(number(settings, Key::Retries).min(FAILOVER_MS) as usize).fold(0, i64::saturating_add);
+    matches!(client, Client::Kafkajs | Client::Sarama | Client::KafkaGo) && total_ms < FAILOVER_MS
+}
+
 /// Returns a key whose value rules out idempotence, with the value that it would need.
 fn idempotence_conflict(settings: &Settings) -> Option<(Key, &'static str)> {
     if settings.get(Key::Acks).value != Value::Word(Word::All) {

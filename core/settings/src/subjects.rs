@@ -141,6 +141,7 @@ fn subject(draft: &mut Draft, groups: [Vec<usize>; 4], options: &Options) -> Res
     }
     rules::producer(&mut settings, producer)?;
     rules::consumer(&settings, consumer, draft)?;
+    let impatient = producer.filter(|unit| rules::has_few_retries(&settings, unit.client)).map(|unit| unit.line);
 
     let is_inherited = |key: &Key| match topic {
         Some(topic) => topic.given(*key).is_none() && broker.is_some_and(|broker| broker.given(*key).is_some()),
@@ -148,6 +149,11 @@ fn subject(draft: &mut Draft, groups: [Vec<usize>; 4], options: &Options) -> Res
     };
     let inherited =
         Key::VARIANTS.iter().copied().filter(|key| key.part() == Part::Topic).filter(is_inherited).collect();
+    if let Some(line) = impatient {
+        let text = "Only `retries` limits how long this library repeats a send, and they may end before a failover does. \
+                    The simulated producer uses none while it has no leader. Let them last 30 s.";
+        draft.gap(Key::Retries.name(), line, text);
+    }
     for note in rules::cluster(&mut settings)? {
         draft.note_at(note.place, &note.text);
     }

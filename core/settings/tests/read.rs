@@ -168,6 +168,7 @@ fn a_named_library_gives_properties_its_defaults() {
     assert_eq!(principal(Client::KafkaPython, "acks=1\ngroup.id=a"), "1 false latest auto");
     assert_eq!(principal(Client::Librdkafka, "enable.auto.commit=true"), "all true latest background");
     assert!(read_as(Client::KafkaGo, "enable.idempotence=true").is_err());
+    assert_eq!(["acks=all", "retries=300"].map(|text| read_as(Client::Sarama, text).unwrap().gaps.len()), [1, 0]);
     for &client in Client::ALL {
         assert_eq!(parts(&read_as(client, "").unwrap()), [Part::Producer, Part::Consumer]);
     }
