@@ -1,4 +1,4 @@
-//! What a report shows of the settings: their sources, their changes, and how the runs differ from them.
+//! Describes the settings in a report: their sources, their changes, and how the runs differ from them.
 
 use lab_common::text::count;
 use lab_settings::{Client, Key, Origin, Part, Place, Reading, Setting, Settings, Source, Subject, Value, Word};

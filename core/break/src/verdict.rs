@@ -1,4 +1,4 @@
-//! What a report means for a pipeline, and for the user's files: the verdict, and all changes together.
+//! The verdict of a report, and the combined changes of its repairs.
 
 use lab_settings::{Gap, Key, Reading, Rewrite, Value};
 use serde::Serialize;

@@ -16,7 +16,7 @@ pub struct File<'a> {
     pub text: &'a str,
 }
 
-/// What the user says beside the files.
+/// The options that apply to all files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     /// The library of each client whose form does not show it.

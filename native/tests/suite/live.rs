@@ -168,7 +168,7 @@ fn attach_shows_a_cluster_by_asking() {
 
     // A group with its member and committed offset.
     let group = ["consume", "orders", "--group", "billing", "--from", "earliest", "--bootstrap"];
-    // Records in a pipe that nobody reads would not be committed.
+    // The consumer commits no offset for records that are still unread in its output pipe.
     let consumer = Running(
         lab(&[&group[..], &[&cluster.bootstrap()]].concat()).stdout(std::process::Stdio::null()).spawn().unwrap(),
     );

@@ -1,4 +1,4 @@
-//! What a lesson on real processes shows before it begins. Opening its address starts nothing.
+//! The start screen of a lesson on a real cluster. Opening its address starts nothing.
 
 use yew::prelude::*;
 

@@ -44,7 +44,7 @@ pub(super) fn read(draft: &mut Draft, pending: &mut Pending, pairs: &[Pair], pat
     put(draft, List { form: Form::Properties, client, clients, is_clients_own }, &others)
 }
 
-/// What a list of keys configures.
+/// The clients that a list of keys configures.
 pub(super) struct List {
     pub(super) form: Form,
     pub(super) client: Client,

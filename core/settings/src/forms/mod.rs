@@ -61,7 +61,7 @@ impl Form {
     }
 }
 
-/// What can be read only together with the other files.
+/// The parts of the input that can be read only after all files.
 #[derive(Default)]
 struct Pending {
     spring: Vec<profiles::Document>,

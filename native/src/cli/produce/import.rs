@@ -43,7 +43,7 @@ const TICK: Duration = Duration::from_millis(50);
 /// The number of lines that the producer gets at a time.
 const HANDOVER: usize = 1000;
 
-/// What became of the lines that the producer did not get.
+/// The lines that were not passed to the producer.
 #[derive(Default)]
 pub(super) struct Report {
     /// Their numbers, in ascending order.

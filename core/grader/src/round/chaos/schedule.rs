@@ -42,7 +42,7 @@ pub enum Schedule {
     Sequence(Vec<ChaosFault>),
 }
 
-/// What a run has left for another run of the program.
+/// The faults that remain for another run of the program.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Remainder {
     pub faults: Vec<ChaosFault>,

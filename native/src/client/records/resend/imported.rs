@@ -34,7 +34,7 @@ use crate::{
     },
 };
 
-/// What the user has decided about the records that would otherwise stop an import.
+/// The user's choices for records that would otherwise stop an import.
 #[derive(Clone, Copy)]
 pub(crate) struct Choices {
     pub(crate) keeps_partitions: bool,
