@@ -155,7 +155,9 @@ fn Cluster(props: &ClusterProps) -> Html {
     {
         let (lab, ui, snapshot) = (lab.clone(), ui.clone(), (*snapshot).clone());
         use_keys(Callback::from(move |event| {
-            if !is_home && snapshot.interview.is_none() {
+            // The shortcuts act on the map, so they must not change a cluster that a question's picture has replaced.
+            let has_map = ui.shows_whole || snapshot.question().is_none_or(|active| active.picture.is_none());
+            if !is_home && snapshot.interview.is_none() && has_map {
                 keys::handle(&event, &lab, &ui, &snapshot);
             }
         }));

@@ -236,7 +236,7 @@ impl Text {
     }
 
     /// Returns the words without their formatting.
-    pub(crate) fn words(&self) -> String {
+    pub fn words(&self) -> String {
         let words = self.runs.iter().filter_map(|run| match &run.content {
             RunContent::Plain(text) | RunContent::Code(text) => Some(text.clone()),
             RunContent::Markdown(text) => Some(text.replace(['`', '*'], "")),

@@ -34,7 +34,7 @@ pub fn process_state(process: ProcessState) -> Option<(&'static str, Tone)> {
 }
 
 /// Whether the active controller has fenced `broker`.
-fn is_fenced(view: &ClusterView, broker: NodeId) -> bool {
+pub fn is_fenced(view: &ClusterView, broker: NodeId) -> bool {
     let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
     active.is_some_and(|active| active.brokers.iter().any(|it| it.id == broker && it.fenced))
 }

@@ -59,6 +59,11 @@ pub fn word(form: &str) -> Option<&'static Word> {
     WORDS.iter().find(|word| word.name == form || word.forms().any(|also| also == form))
 }
 
+/// Returns the term that a code span such as `acks=all` or `read_committed` stands for.
+pub fn of_code(code: &str) -> Option<&'static Word> {
+    word(code).or_else(|| word(code.split_once('=')?.0)).filter(|word| !word.is_message)
+}
+
 impl Word {
     /// Whether this glossary term may be used in the lesson with the number `lesson`. Returns true if the term needs no
     /// introduction, or if that lesson or an earlier one introduces it.

@@ -262,6 +262,15 @@ fn words_of(spans: Vec<Inline>) -> String {
     spans.into_iter().map(text).collect()
 }
 
+/// Returns `text` without links and emphasis. Code stays between backticks.
+pub fn unlinked(text: &str) -> String {
+    let plain = |span| match span {
+        Inline::Plain(text) | Inline::Strong(text) | Inline::Tie { text, .. } => text,
+        Inline::Code(code) => format!("`{code}`"),
+    };
+    spans(text).into_iter().map(plain).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -37,7 +37,7 @@ pub use self::{
 use crate::{
     course::library::LessonFiles,
     format::{diagnostic::Diagnostic, model::Lesson},
-    questions::quiz::Question,
+    questions::{focus::Focus, quiz::Question},
 };
 
 /// The name under which the library loads the bank.
@@ -64,11 +64,12 @@ pub struct Preferences {
     pub kind: Option<String>,
 }
 
-/// A question, and its relation to the cluster map.
+/// A question, and its relation to the cluster.
 #[derive(Clone)]
 pub struct PosedQuestion {
     pub question: Question,
     pub about: Option<TopicPartition>,
+    pub focus: Focus,
     pub target: Option<Target>,
     /// Set for a prediction about a real cluster, whose right option is provisional until the trial is decided.
     pub trial: Option<Trial>,
@@ -78,7 +79,7 @@ pub struct PosedQuestion {
     pub outcome: Value,
 }
 
-/// The meaning of the options' `number`, if they can be pressed on the map.
+/// The meaning of the options' `number`, if they can be pressed in the picture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
     Node,

@@ -2,6 +2,7 @@
 
 pub mod cause;
 pub mod cluster_quiz;
+pub mod focus;
 pub(crate) mod output;
 pub mod quiz;
 pub mod reply;

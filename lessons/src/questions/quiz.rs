@@ -43,6 +43,18 @@ pub struct Question {
     pub evidence: Vec<String>,
 }
 
+impl Question {
+    /// Splits the stem into its context, and the sentence that asks.
+    pub fn split_stem(&self) -> (String, &str) {
+        let stem = self.stem.as_str();
+        let end = stem.rfind('?').map_or(stem.len(), |mark| mark + 1);
+        let is_outside_code = |at: &usize| stem[..*at].matches('`').count().is_multiple_of(2);
+        let ends = stem[..end].rmatch_indices(". ").map(|(at, _)| at + 2).find(is_outside_code);
+        let start = ends.max(stem[..end].rfind('\n').map(|at| at + 1)).unwrap_or(0);
+        (format!("{}{}", &stem[..start], stem[end..].trim_start()).trim().into(), &stem[start..end])
+    }
+}
+
 #[derive(Clone, Debug, PartialEq)]
 pub struct AnswerOption {
     pub name: String,

@@ -30,19 +30,6 @@ impl Reveal {
         }
     }
 
-    /// Removes the console's writes and reads after the last other action, whose narrative they would displace.
-    pub(crate) fn without_final_probes(mut self) -> Self {
-        let is_probe = |action: &Action| matches!(action, Action::Type { line } if line.contains("kafka-console-"));
-        let is_interrupt = |action: &Action| matches!(action, Action::Type { line } if line == INTERRUPT);
-        let last = self.actions.iter().rposition(|(_, action)| !is_probe(action) && !is_interrupt(action));
-        let first = last.and_then(|last| (last..self.actions.len()).find(|index| is_probe(&self.actions[*index].1)));
-
-        for (after_ms, _) in self.actions.split_off(first.unwrap_or(self.actions.len())) {
-            self.then_ms += after_ms;
-        }
-        self
-    }
-
     /// Removes and returns the actions that set up the quiz question, which are those before the script line `mark
     /// premise`. Returns `None` if the script has no such line.
     pub fn take_premise(&mut self) -> Option<Self> {

@@ -4,7 +4,7 @@
 //! `raw` and `read` load the declaration, which is in this file. `run` simulates a step in advance, `plan` derives
 //! from its ending what to draw, and `draw` fills the rows of a `picture`. `wiring` joins them to each other and to
 //! the rest of the `participants`, which gives their `surroundings`, and `scheduler` sets them in motion.
-//! `lab-drawing` lays the result out.
+//! `lab-drawing` lays the result out. `question` draws the picture beside a question with the same rows.
 //!
 //! Only the page uses this module, so its names may change between releases.
 
@@ -14,6 +14,7 @@ mod draw;
 mod participants;
 pub mod places;
 mod plan;
+mod question;
 pub(crate) mod raw;
 pub(crate) mod read;
 mod run;
@@ -36,6 +37,7 @@ use self::picture::Tone;
 pub use self::{
     controls::{StepControl, controls},
     plan::{Opening, Plan},
+    question::{DrawnQuestion, QuestionPicture},
     run::{Outcome, StepRun, runs_up_to},
     text::{Captions, fields, named_values, quiet_texts},
 };

@@ -24,6 +24,8 @@ pub(super) struct StepParticipants {
     pub holders: Vec<Option<ShelfOwner>>,
     /// Whether the controller changes the leader of a drawn partition.
     pub has_election: bool,
+    /// Whether a reader is drawn although no row shows what it does with the records.
+    pub has_readers: bool,
     /// Each node that has lost power, with the time. Its view cannot tell that from a crash.
     pub power_losses: Vec<(NodeId, Time)>,
     /// The terms, among those that decide what is drawn, that the course has introduced.
@@ -80,6 +82,7 @@ impl StepParticipants {
                 .collect(),
             holders: plan.rows.iter().map(|row| holder(lesson, plan, ending, &row.source)).collect(),
             has_election: plan.events(ending).any(is_drawn_election),
+            has_readers: false,
             power_losses: Vec::new(),
             terms: vec!["in-sync replicas", "coordinator"],
         };
@@ -167,7 +170,14 @@ impl StepParticipants {
         }
     }
 
-    fn add(&mut self, role: Role, target: &str, is_foreseen: bool) {
+    /// Draws the ISR and every reader, whatever the course has introduced, and the controller if it `has_election`.
+    pub(super) fn show_all(&mut self, has_election: bool) {
+        self.terms = vec!["in-sync replicas"];
+        self.has_readers = true;
+        self.has_election = has_election;
+    }
+
+    pub(super) fn add(&mut self, role: Role, target: &str, is_foreseen: bool) {
         if !self.exchanges.iter().any(|it| it.role == role && it.target == target) {
             self.exchanges.push(Exchange { role, target: target.into(), is_foreseen });
         }

@@ -275,7 +275,7 @@ impl Wiring<'_> {
 
         let shelf = self.plan.participants.shelf_of(reader, consumer.group_id.as_ref()).map(|row| self.place(row));
         let has_output = self.stores.iter().any(|it| self.roles(it.name).contains(&Role::Writer(reader)));
-        shelf.or(has_output.then_some(process))
+        shelf.or((has_output || self.plan.participants.has_readers).then_some(process))
     }
 
     /// Joins a group's partitions to their producers, and its members to their coordinator.

@@ -14,5 +14,6 @@ mod error_pages;
 mod frames;
 mod interview_chains;
 mod nodes;
+mod question_pictures;
 mod scenes;
 mod tasks;

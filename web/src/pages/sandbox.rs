@@ -6,6 +6,7 @@ mod presets;
 
 use std::rc::Rc;
 
+use gloo::timers::callback::Timeout;
 use yew::prelude::*;
 
 use self::{
@@ -29,7 +30,7 @@ use crate::{
     },
     views::{
         cluster::{ClusterPicture, Controls},
-        quiz::ClusterQuestion,
+        quiz::ClusterQuiz,
     },
 };
 
@@ -52,9 +53,13 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
     let is_ready = !snapshot.playing && !snapshot.view.nodes.is_empty();
     use_effect_with(is_ready, move |is_ready| is_ready.then(|| driver::quiz_me_if_wanted(&lab)).unwrap_or_default());
 
+    use_effect_with(snapshot.quiz.is_some(), |is_quiz| {
+        let is_quiz = *is_quiz;
+        move || is_quiz.then(|| Timeout::new(0, || focus("#quiz-me")).forget()).map_or((), drop)
+    });
+
     // A question may be about any part of the map.
-    let question = snapshot.quiz.clone().map(|quiz| html! { <ClusterQuestion snapshot={snapshot.clone()} {quiz} /> });
-    let scene = ui.scene.filter(|_| question.is_none());
+    let scene = ui.scene.filter(|_| snapshot.quiz.is_none());
     let controls = Controls::of_sandbox(snapshot, ui.inspecting);
     let (section, heading) = match &snapshot.live {
         Some(_) if snapshot.no_faults.is_some() => (Section::Live, "Attached cluster"),
@@ -72,24 +77,36 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
         ui.wide.then_some("has-wire")
     );
 
-    html! {
-        <div {class}>
-            { skip("Skip to the brokers", "[data-part^='broker:'] .ct-main") }
-            if controls.can_edit && question.is_none() { { skip("Skip to the next moves", ".mp-moves") } }
-            if snapshot.live.is_none() { { skip("Skip to the playback", ".ls-play") } }
-            <SiteHeader {section} {title} />
-            if has_presets && !is_phone { <Presets is_folded=false /> }
-            <main class="ls-stage ui-site" id="cluster" tabindex="-1" aria-label="Cluster">
-                <h1 class="hide">{ heading }</h1>
-                <Bar snapshot={snapshot.clone()} ui={ui.clone()} controls={controls.clone()}>if !is_phone { { actions } }</Bar>
+    // The question screen has the main region and the heading.
+    let tag = if snapshot.quiz.is_some() { "div" } else { "main" };
+    let stage = html! {
+        <>
+            <@{tag} class="ls-stage ui-site" id="cluster" tabindex="-1" aria-label={snapshot.quiz.is_none().then_some("Cluster")}>
+                if snapshot.quiz.is_none() { <h1 class="hide">{ heading }</h1> }
+                <Bar snapshot={snapshot.clone()} ui={ui.clone()} controls={controls.clone()}>if !is_phone && snapshot.quiz.is_none() { { actions } }</Bar>
                 <div class="sb-picture">
                     <FailedRequirement />
                     if let Some(narrative) = &snapshot.narrative { { narrated(narrative, snapshot.now) } }
-                    <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} {scene} {question} partition={ui.partition.clone()} {controls} has_status=false can_produce=true />
+                    <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} {scene} partition={ui.partition.clone()} controls={controls.clone()} has_status=false can_produce=true />
                 </div>
                 <Playback snapshot={snapshot.clone()} focus={ui.partition.clone()} is_covered=false />
-            </main>
+            </@>
             if ui.inspecting { <Drawer snapshot={snapshot.clone()} ui={ui.clone()} /> }
+        </>
+    };
+    if let Some(quiz) = snapshot.quiz.clone() {
+        let whole = html! { <div {class}>{ stage }</div> };
+        return html! { <ClusterQuiz snapshot={snapshot.clone()} {quiz} {whole} shows_whole={ui.shows_whole} /> };
+    }
+
+    html! {
+        <div {class}>
+            { skip("Skip to the brokers", "[data-part^='broker:'] .ct-main") }
+            if controls.can_edit { { skip("Skip to the next moves", ".mp-moves") } }
+            if snapshot.live.is_none() { { skip("Skip to the playback", ".ls-play") } }
+            <SiteHeader {section} {title} />
+            if has_presets && !is_phone { <Presets is_folded=false /> }
+            { stage }
         </div>
     }
 }

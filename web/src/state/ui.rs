@@ -67,6 +67,8 @@ pub(crate) struct Ui {
     pub tab: Tab,
     /// Whether the picture shows every topic and replica, instead of folding some into counts.
     pub unfolded: bool,
+    /// Whether the whole cluster is shown in place of a question's picture.
+    pub shows_whole: bool,
     /// The id of the event in which the selected request or response was sent, if the user has selected one. The Wire
     /// tab of the inspector (the details panel) shows that message's bytes.
     pub frame: Option<EventId>,
@@ -96,6 +98,7 @@ pub(crate) enum UiAction {
     Chart(Measure),
     Tab(Tab),
     Unfold(bool),
+    ShowWhole(bool),
     /// Opens the Wire tab of the inspector (the details panel), which shows the bytes of a request or response. Holds
     /// the id of the event in which that message was sent.
     Frame(EventId),
@@ -124,6 +127,7 @@ impl Ui {
             chart: None,
             tab: Tab::State,
             unfolded: false,
+            shows_whole: false,
             frame: None,
             wide: false,
             dock: None,
@@ -215,6 +219,7 @@ impl Reducible for Ui {
                 ui.wide &= tab == Tab::Wire;
                 ui.tab = tab;
             }
+            UiAction::ShowWhole(shows_whole) => ui.shows_whole = shows_whole,
             UiAction::Unfold(unfolded) => ui.unfolded = unfolded,
             UiAction::Wide(wide) => {
                 ui.wide = wide;

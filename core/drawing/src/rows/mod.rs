@@ -56,6 +56,23 @@ pub struct Staging {
     pub has_knobs: bool,
     /// Whether a question follows the picture, so that a phone has no line to spare between the two.
     pub is_asking: bool,
+    /// Whether the records show their offsets in place of their values.
+    pub has_numbered_tiles: bool,
+}
+
+impl Staging {
+    /// Stages the picture beside a question, which has no controls and no flights.
+    pub fn of_question(picture: Picture, surroundings: Surroundings, has_numbered_tiles: bool) -> Self {
+        let still = Rc::new(picture.clone());
+        Self {
+            picture,
+            extremes: [still.clone(), still],
+            surroundings: Rc::new(surroundings),
+            is_asking: true,
+            has_numbered_tiles,
+            ..Self::default()
+        }
+    }
 }
 
 /// Where a picture is shown.
@@ -294,6 +311,7 @@ impl<'a> RowContext<'a> {
             Body::Tally(_) => (0.5, least + 10.0),
             Body::Messages(_) => (4.0, if count > 1 { 480.0 } else { 380.0 }),
             Body::Group(_) => (3.0, 460.0),
+            Body::Cards(cards) if cards.is_empty() => (0.0, least),
             Body::Cards(_) => (1.0, 96.0),
             Body::Lines(_) if self.has_row(|body| matches!(body, Body::Nodes(_))) => (0.0, least),
             Body::Lines(_) => (1.0, 260.0),

@@ -230,6 +230,10 @@ impl RowContext<'_> {
             _ => fitted(&tile.value, most_px, room),
         };
 
+        if self.staging.has_numbered_tiles {
+            return numbered_tile(tile, frame, most_px);
+        }
+
         let key = match &tile.key {
             // The key of a metadata record is the broker or partition that it is about, which a letter cannot stand
             // for.
@@ -348,4 +352,18 @@ impl RowContext<'_> {
         }
         marks
     }
+}
+
+/// Draws a record with its offset, above its key or the word for what it is instead of a record.
+fn numbered_tile(tile: &Tile, frame: Rect, most_px: f64) -> Block {
+    let room = frame.w - 4.0;
+    let is_record = !matches!(tile.kind, TileKind::Marker | TileKind::Removed | TileKind::Empty);
+    let word = if is_record { tile.key.as_deref().unwrap_or_default() } else { &tile.value };
+    let below = match Text::plain(word, SMALLEST_PX) {
+        text if text.width() <= room => text,
+        _ if is_record => badge(word, 4.0),
+        _ => Text::glyph(if word == "Commit" { "check" } else { "x" }, 15.0),
+    };
+    let text = fitted(&tile.offset.to_string(), most_px, room).above(below).wrap(Wrap::Never);
+    style::tile(tile, frame, text).known_as(format!("offset:{}", tile.offset))
 }

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use super::{Lesson, Reader, Template};
+use crate::questions::focus::Shown;
 use crate::{
     format::{
         fill::Variables,
@@ -52,6 +53,7 @@ pub(crate) struct Usage {
     pub priority: u32,
     /// The condition under which the kind concerns a risk that no diagnosis names.
     pub urgent: Option<Expr>,
+    pub shows: Vec<Shown>,
     pub has_offsets: bool,
     pub has_nodes: bool,
     /// The outcome after the template's lines have run or, for a repair, whether it worked.
@@ -147,6 +149,7 @@ pub(crate) struct RawUsage {
     lesson: String,
     priority: u32,
     urgent: Option<Text>,
+    shows: Vec<Shown>,
     offsets: bool,
     nodes: bool,
     lessons: SortedMap<String, Text>,
@@ -269,6 +272,7 @@ impl Reader<'_> {
             lessons: usage.lessons,
             priority: usage.priority,
             urgent: expr(usage.urgent, facts),
+            shows: usage.shows,
             has_offsets: usage.offsets,
             has_nodes: usage.nodes,
             observed: expr(usage.observed, &names)?,

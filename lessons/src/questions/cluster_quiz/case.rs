@@ -1,7 +1,11 @@
 //! Turns a template of the bank into a question: selects its variables, and confirms its outcome in forks.
 
 use fastrand::Rng;
-use lab_common::{id::TopicPartition, order::Order as _, random};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    order::Order as _,
+    random,
+};
 use lab_sim::{
     goal::{Evidence, Expr, Value},
     sim::World,
@@ -17,7 +21,7 @@ use crate::{
             bank::{OUTCOME, Usage},
         },
     },
-    questions::{quiz, quiz::Question, reply::Kind},
+    questions::{focus::Focus, quiz, quiz::Question, reply::Kind},
     run::{fork, fork::Reveal},
 };
 
@@ -114,7 +118,7 @@ impl<'a> Case<'a> {
                 {
                     return Err(SkipReason::TooBusy);
                 }
-                question.reveal = self.confirm(&question, world, work)?.without_final_probes();
+                question.reveal = self.confirm(&question, world, work)?;
             }
             Cluster::Real(_) => trial = Trial::new((self.template, self.usage), &question, &self.variables, before),
             Cluster::Attached(_) => {}
@@ -127,11 +131,23 @@ impl<'a> Case<'a> {
         Ok(PosedQuestion {
             question,
             about: self.partition.clone().filter(|_| names_partition),
+            focus: self.focus(),
             target: node.or(self.usage.has_offsets.then_some(Target::Offset)),
             trial,
             lesson: lesson.clone(),
             outcome: self.outcome.clone(),
         })
+    }
+
+    fn focus(&self) -> Focus {
+        let first =
+            |names: &[&str]| names.iter().filter_map(|name| self.variables.0.get(*name)).find(|it| !it.is_none());
+        Focus {
+            shows: self.usage.shows.clone(),
+            partition: self.partition.clone(),
+            group: first(&["reader_group", "group_id"]).map(Value::to_string),
+            consumer: first(&["reader_id", "owner_id"]).and_then(Value::as_int).map(|id| NodeId(id as i32)),
+        }
     }
 
     /// Returns the script that leads to the outcome.

@@ -102,6 +102,11 @@ impl Trial {
         &self.action
     }
 
+    /// Returns the notable events since the question was posed.
+    pub fn events(&self) -> &[Event] {
+        &self.events
+    }
+
     /// Advances the trial with the `events` since the last call. A void or decided trial keeps its status.
     pub fn observe(&mut self, bank: &Lesson, view: &ClusterView, events: &[Event]) -> Status {
         if matches!(self.status, Status::Awaiting | Status::Running)

@@ -210,6 +210,8 @@ fn the_state_decides_the_answer_of_each_general_kind() {
                 for finding in cluster_quiz::audit(bank, cluster, &world, &preferences, &is_included).unwrap() {
                     let key = finding.result.map_or_else(String::from, |posed| {
                         check(&posed.question);
+                        let played = (*mode == "sim" && seed == 0).then_some(&world);
+                        failures.extend(crate::question_pictures::faults_of_posed(&posed, view, played));
                         meaning(&posed, view)
                     });
                     keys.get_mut(&finding.kind).unwrap().insert(key.clone());

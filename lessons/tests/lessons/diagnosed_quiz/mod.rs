@@ -35,6 +35,8 @@ use lab_runtime::{
 use lab_sim::sim::{Scenario, World};
 use serde::Deserialize;
 
+use crate::question_pictures::faults_of_posed;
+
 /// Lists the names of the problems that need a chain. A new problem does not compile until it is in one of the lists.
 macro_rules! problems {
     ($($name:ident $(($harm:ident))?),*; exempt: $($exempt:pat_param),*) => {{
@@ -237,11 +239,12 @@ fn chains(bank: &Lesson, cluster: Cluster<'_>, preferences: &Preferences, errors
         };
         errors.extend(history.skip_reasons.iter().filter(is_error).cloned());
 
-        let (Some(PosedQuestion { question, .. }), Some(problem), Some(step)) =
-            (posed, history.problem(), history.step())
-        else {
-            return links;
-        };
+        let (Some(posed), Some(problem), Some(step)) = (posed, history.problem(), history.step()) else { return links };
+        errors.extend(match cluster {
+            Cluster::Simulated(world) => faults_of_posed(&posed, &world.view(), Some(world)),
+            Cluster::Real(view) | Cluster::Attached(view) => faults_of_posed(&posed, view, None),
+        });
+        let question = posed.question;
         errors.extend(flaws(&question));
         assert!(step != Step::Why || question.reveal == Reveal::default(), "{} plays the repair", question.name);
         links.push(Link { problem: format!("{problem:?}"), step, question, elapsed_ms: start.elapsed().as_millis() });

@@ -3,18 +3,22 @@
 //! Its sources differ only in how they pose it and in what plays its outcome: `question.rs` (lessons and interviews),
 //! `directed/prediction.rs`, `quiz.rs` and `hidden_fault.rs`.
 
-use lab_common::id::{NodeId, TopicPartition};
+use std::rc::Rc;
+
+use lab_common::id::TopicPartition;
 use lab_lessons::questions::{
     cluster_quiz::{self, PosedQuestion, Target},
     quiz::{AnswerOption, Question},
     reply::Kind,
 };
+use lab_lessons::step::QuestionPicture;
 
 use super::{
     Ctx, Effect, Lab, Mode, State, Wakeup,
     demonstration::Watch,
     draft::{Draft, typed_key},
-    question::{HistoryPoint, QuestionDelay, subject_application, subject_group},
+    question::{HistoryPoint, QuestionDelay},
+    quiz::Quiz,
 };
 use crate::{
     backend::{Backend, StandInNote},
@@ -41,10 +45,10 @@ pub struct ActiveQuestion {
     pub instead: Option<StandInNote>,
     /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
-    /// The group that a generated question mentions.
-    pub group: Option<String>,
-    /// The application that a generated question mentions.
-    pub application: Option<NodeId>,
+    /// The picture beside a question of a quiz or an interview.
+    pub picture: Option<Rc<QuestionPicture>>,
+    /// The learner's latest action, if the question is about its consequences.
+    pub lead: Option<String>,
     /// The kind of part that the options stand for, if they can be pressed in the picture.
     pub target: Option<Target>,
     /// Whether the question was generated from the cluster's state, which the page then must not interpret.
@@ -82,8 +86,8 @@ impl ActiveQuestion {
             cause: None,
             instead: None,
             about: None,
-            group: None,
-            application: None,
+            picture: None,
+            lead: None,
             is_generated: false,
             of: HistoryPoint::of(backend),
             has_premise: false,
@@ -94,11 +98,15 @@ impl ActiveQuestion {
 
     /// Poses a question of the bank.
     pub(super) fn generated(ctx: &Ctx, backend: &Backend, posed: PosedQuestion, origin: Option<Origin>) -> Self {
-        let PosedQuestion { question, about, target, lesson, .. } = posed;
+        let PosedQuestion { question, about, focus, target, lesson, .. } = posed;
         let note = Answer { taught_in: lesson, origin, ..blank_note(cluster_quiz::NAME, &question) };
-        let group = subject_group(backend, &question.stem);
-        let application = subject_application(backend, &question.stem);
-        Self { about, group, application, target, is_generated: true, ..Self::pose(ctx, backend, Ok(question), note) }
+        let picture = Some(Rc::new(QuestionPicture::new(&question, focus, backend.view())));
+        Self { about, picture, target, is_generated: true, ..Self::pose(ctx, backend, Ok(question), note) }
+    }
+
+    /// Replaces the picture with one that has the marks of the verdict.
+    pub(super) fn mark_picture(&mut self, marked: impl FnOnce(&QuestionPicture) -> QuestionPicture) {
+        self.picture = self.picture.as_deref().map(marked).map(Rc::new);
     }
 
     /// Returns this question with the verdict on an answer that was `given` earlier, unless that no longer fits it.
@@ -220,6 +228,12 @@ impl State {
     fn lock_in(&mut self) -> Result<(), String> {
         let ctx = self.ctx.clone();
         let Some(given) = self.question_mut().and_then(|active| active.lock_in(&ctx)) else { return Ok(()) };
+
+        // The marks of an outcome replace these. A real cluster's trial must not end before it has begun.
+        let has_trial = self.mode.quiz().is_some_and(Quiz::has_trial);
+        if let Some(active) = self.question_mut().filter(|_| !has_trial) {
+            active.mark_picture(QuestionPicture::with_verdict);
+        }
 
         if self.mode.quiz().is_some() { self.play_quiz_answer() } else { self.play_lesson_answer(given) }
     }

@@ -1,18 +1,13 @@
 //! Plays the outcome of a question on a branch or a copy: after Lock in, before the verdict, and again for "Show me".
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::TopicPartition;
 use lab_lessons::{
-    format::{markdown, scene::Part, words::Inline},
+    format::{markdown, scene::Part},
     interview,
-    questions::quiz::Reveal,
     run::changes::{Change, Changes},
     step::{StepRun, picture::Tone},
 };
-use lab_runtime::{
-    machine::Time,
-    trace::{Event, EventKind, Names},
-    view::{Action, ClusterView},
-};
+use lab_runtime::{machine::Time, view::ClusterView};
 
 use super::{
     Callout,
@@ -24,6 +19,8 @@ use crate::{backend::Backend, model::application::with_labels};
 
 /// The most screen time in which the clock runs through a demonstration. Its decisions hold the clock as usual.
 const RUNNING_MS: u64 = 6000;
+/// The most screen time that an outcome takes in a question's picture.
+const PICTURE_MS: f64 = 3500.0;
 const MAX_CHANGES: usize = 4;
 
 pub(super) struct Demonstration {
@@ -43,27 +40,44 @@ pub struct Watch {
 }
 
 impl Demonstration {
-    /// Performs `reveal` on `backend`. With `has_motion`, that is then rewound for playing. The changes leave out the
-    /// [`held`](ActiveQuestion::held_clients) clients.
+    /// Performs the outcome of `active` on `backend`, and marks it in the question's picture. With `has_motion`, the
+    /// backend is then rewound for playing.
     pub(super) fn perform(
         backend: &mut Backend,
-        mut reveal: Reveal,
+        active: &mut ActiveQuestion,
         about: Option<TopicPartition>,
-        held: &[NodeId],
         has_motion: bool,
     ) -> Result<Self, String> {
+        let mut reveal = active.question.as_ref().map(|it| it.reveal.clone()).unwrap_or_default();
         reveal.take_premise().map_or(Ok(()), |premise| perform(backend, &premise))?;
         let from = backend.now();
         let seen = backend.event_count();
         perform(backend, &reveal)?;
 
+        let events = backend.events_since(seen);
+        active.mark_picture(|picture| picture.with_outcome(&events, &backend.view()));
         let mut changes = Changes::since(from, about);
-        changes.observe(backend.events_since(seen).iter().filter(|event| !is_hold(event, held)));
+        changes.observe(&events);
         let to = backend.now();
         if has_motion {
             backend.seek(from);
         }
         Ok(Self { from, to, changes, is_over: false })
+    }
+
+    /// Returns to the start, to play again.
+    pub(super) fn rewind(&mut self, backend: &mut Backend) {
+        backend.seek(self.from);
+        self.is_over = false;
+    }
+
+    /// Plays for `elapsed_ms` beside a question's picture, which has no flights to wait for. Returns `false` if it is over.
+    pub(super) fn play(&self, backend: &mut Backend, elapsed_ms: f64) -> bool {
+        let rate = (self.to.ms_since(self.from) as f64 / PICTURE_MS).max(1.0);
+        if !self.is_over {
+            backend.run_until(backend.now().plus_ms((elapsed_ms * rate).ceil() as u64).min(self.to));
+        }
+        !self.is_over
     }
 
     /// Withholds the verdict of `active` until the cluster has reached the outcome, and the picture no longer `is_moving`.
@@ -86,25 +100,7 @@ impl Demonstration {
     }
 }
 
-/// Whether `event` pauses or resumes one of the `held` clients.
-pub(super) fn is_hold(event: &Event, held: &[NodeId]) -> bool {
-    matches!(event.kind, EventKind::Paused | EventKind::Resumed) && held.contains(&event.node)
-}
-
 impl ActiveQuestion {
-    /// Returns the clients that a generated question's check pauses only to keep other records away. The question does not
-    /// name them, and their pause is no part of its answer.
-    pub(super) fn held_clients(&self, view: &ClusterView) -> Vec<NodeId> {
-        let Some(question) = self.question.as_ref().ok().filter(|_| self.is_generated) else { return Vec::new() };
-        let is_named = |node| question.stem.split(|it: char| !it.is_alphanumeric()).any(|word| word == view.name(node));
-
-        let held = |(_, action): &(u64, Action)| match *action {
-            Action::Pause { node } if view.node(node).is_none() && !is_named(node) => Some(node),
-            _ => None,
-        };
-        question.reveal.actions.iter().filter_map(held).collect()
-    }
-
     /// Whether the answer is locked in, and there is an outcome to play.
     pub fn has_outcome(&self) -> bool {
         let reveal = self.question.as_ref().ok().map(|question| &question.reveal);
@@ -124,12 +120,12 @@ impl ActiveQuestion {
 
     /// Returns the evidence as callouts, once the outcome has played.
     pub fn callouts(&self) -> Option<Vec<Callout>> {
-        let callout = |(text, part): (String, Option<Part>)| {
-            let unlinked = markdown::spans(&text).into_iter().map(|piece| match piece {
-                Inline::Plain(text) | Inline::Strong(text) | Inline::Tie { text, .. } => text,
-                Inline::Code(code) => format!("`{code}`"),
-            });
-            Callout { part, text: unlinked.collect(), tone: Tone::Plain, event: None, at: None }
+        let callout = |(text, part): (String, Option<Part>)| Callout {
+            part,
+            text: markdown::unlinked(&text),
+            tone: Tone::Plain,
+            event: None,
+            at: None,
         };
         let callouts: Vec<Callout> = self.evidence().into_iter().map(callout).collect();
         // Until the question is answered, a callout on its premise could give the answer away.
@@ -141,15 +137,9 @@ impl OpenLesson {
     /// Forks the simulation where the question was asked, and records its outcome there. With `has_motion`, the branch
     /// is then rewound for playing. Returns `false` if there is nothing to play.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend, has_motion: bool) -> Result<bool, String> {
-        let Some(ActiveQuestion { question: Ok(question), of, instead: None, about, .. }) = &self.active else {
-            return Ok(false);
-        };
-        let reveal = question.reveal.clone();
-        let about = about.clone().or_else(|| self.progress.about(&self.lesson));
-        if reveal.actions.is_empty() && reveal.then_ms == 0 {
-            return Ok(false);
-        }
-        let held = self.active.as_ref().map(|active| active.held_clients(&backend.view())).unwrap_or_default();
+        let Some(active) = self.active.as_mut().filter(|active| active.has_outcome()) else { return Ok(false) };
+        let of = active.of;
+        let about = active.about.clone().or_else(|| self.progress.about(&self.lesson));
         let here = (current(backend), backend.now());
         if here.0 != of.branch {
             backend.switch(of.branch)?;
@@ -157,7 +147,7 @@ impl OpenLesson {
         backend.seek(of.at);
         backend.fork()?;
         self.back_to.get_or_insert(here);
-        self.demonstration = Some(Demonstration::perform(backend, reveal, about, &held, has_motion)?);
+        self.demonstration = Some(Demonstration::perform(backend, active, about, has_motion)?);
         Ok(true)
     }
 

@@ -10,7 +10,7 @@ use lab_picture::{
 };
 use lab_runtime::{machine::Time, trace::Event, view::ClusterView};
 
-use super::{Lab, OpenLessonView, State, course::OpenLesson, run_until};
+use super::{Lab, OpenLessonView, State, course::OpenLesson, quiz::Quiz, run_until};
 use crate::model;
 
 /// The wall-clock time between two snapshots while nothing departs or arrives. Countdowns show tenths of a second.
@@ -193,6 +193,17 @@ impl State {
             self.playback.set_playing(continues);
             return Ok(());
         }
+        let of_interview = self.course.as_ref().filter(|_| self.mode.interview().is_some());
+        let outcome =
+            of_interview.and_then(|it| it.demonstration.as_ref()).or(self.mode.quiz().and_then(Quiz::demonstration));
+        if outcome.is_some_and(|outcome| outcome.play(&mut self.backend, elapsed_ms)) {
+            if outcome.is_some_and(|outcome| self.backend.now() >= outcome.to) {
+                self.playback.pause();
+            }
+            self.redraws.wait_ms = 0.0;
+            return Ok(());
+        }
+
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
         if self.waiting.is_some() {

@@ -17,7 +17,7 @@ use lab_lessons::{
         answers::{self, Answer as ModelAnswer},
     },
     questions::{cluster_quiz, reply::Kind},
-    step,
+    step::{self, QuestionPicture},
 };
 
 pub use self::commands::InterviewCommand;
@@ -88,11 +88,7 @@ pub enum InterviewScreen {
         /// question. `None` for any other question.
         says: Option<String>,
         active: Box<ActiveQuestion>,
-        /// Whether the simulation is running to demonstrate the answer to the current interview question, after
-        /// "Lock in" or "Show me".
-        showing: bool,
-        /// The kind of diagram to show beside the question and the partition to show in it, or `None` if the cluster is
-        /// not shown.
+        /// The scene and the partition of **Show the whole cluster**, or `None` if the question is not about the cluster.
         scene: Option<(Option<Scene>, Option<TopicPartition>)>,
     },
     /// The current interview question could not be loaded.
@@ -327,7 +323,6 @@ impl Interview {
             topic: self.holding_question().map_or(taught, |model| &model.module).into(),
             says: item.says.clone(),
             active: Box::new(active.clone()),
-            showing,
             scene: has_scene.then(|| ((!is_generated).then(|| interview::scene(lesson, template)), partition())),
         })
     }
@@ -402,6 +397,15 @@ fn open_item(ctx: &Ctx, item: &Item) -> Result<(Backend, OpenLesson), String> {
 
     let mut course = OpenLesson::asking(ctx, Rc::new(lesson), progress, &backend, item)?;
     course.play_premise(&mut backend)?;
+    if let Some(active) = course.active.as_mut().filter(|active| active.picture.is_none())
+        && let Ok(question) = &active.question
+    {
+        let own = course.lesson.quiz(&item.quiz).and_then(interview::own_topic).map(|it| TopicPartition::new(it, 0));
+        let usual = own.or_else(|| course.progress.about(&course.lesson));
+        let lead = item.says.as_deref().unwrap_or_default();
+        active.picture =
+            Some(Rc::new(QuestionPicture::of_lesson(&course.lesson, question, lead, usual, backend.view())));
+    }
     Ok((backend, course))
 }
 

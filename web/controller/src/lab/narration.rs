@@ -9,7 +9,7 @@ use lab_lessons::format::scene::Part;
 use lab_picture::{motion::Stage, rows::Tone};
 use lab_runtime::machine::Time;
 
-use super::{Lab, Snapshot, demonstration::is_hold};
+use super::{Lab, Snapshot};
 use crate::model::application::with_labels;
 
 /// The time for which the result of a vote stays in the quorum's scene.
@@ -54,34 +54,16 @@ impl Narration {
 }
 
 impl Lab {
-    /// Whether `opening` only tells that the check of the question on screen has held a client still.
-    fn holds_client_still(&self, snapshot: &Snapshot, opening: &Step) -> bool {
-        let Some(active) = snapshot.question().filter(|it| !it.is_open()) else { return false };
-        let Some(event) = opening.event.and_then(|id| self.event(id)) else { return false };
-        let ends = snapshot.quiz.as_ref().map_or(snapshot.now, |quiz| quiz.staged.end);
-
-        (active.of.at..=ends).contains(&event.at) && is_hold(&event, &active.held_clients(&snapshot.view))
-    }
-
     /// Returns what is reported at `snapshot`. Of several partitions that changed alike, `focus` is named.
     pub fn narration(&self, snapshot: &Snapshot, focus: &TopicPartition) -> Narration {
-        // A hidden fault must be found in the cluster's state.
-        if snapshot.hides_fault() || snapshot.shows_only_metrics() {
+        // A question has its own lead and verdict, and a dashboard is the only evidence of its exercise.
+        if snapshot.question().is_some() || snapshot.shows_only_metrics() {
             return Narration::default();
         }
         let scheduler = snapshot.playhead.scheduler.borrow();
         let since = snapshot.acts_from.max(snapshot.from);
 
         let mut narratives = self.diagnosis(snapshot, focus).narratives.clone();
-        if snapshot.hides_diagnosis() {
-            // An action on the cluster is evidence, but its consequences may be the answer.
-            let is_action =
-                |step: &Step| step.event.and_then(|id| self.event(id)).is_some_and(|it| it.kind.is_action());
-            for narrative in &mut narratives {
-                narrative.steps.truncate(1);
-                narrative.steps.retain(is_action);
-            }
-        }
         // In an incident, a harm that no action or event has led to is for the learner to find.
         let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
         if is_exercise && snapshot.course.iter().flat_map(|course| &course.goals).any(|goal| goal.broken) {
@@ -97,18 +79,10 @@ impl Lab {
             }
         }
 
-        let is_staged = |step: &Step| {
-            snapshot.interview.is_some() || snapshot.quiz.as_ref().is_some_and(|quiz| quiz.staged.contains(&step.at))
-        };
-        // The cluster of a chain's question has had the faults of the earlier ones, whose verdicts have told their story.
-        if let Some(active) = snapshot.question().filter(|it| it.is_generated && !it.is_open())
-            && snapshot.interview.is_some()
-        {
-            narratives.retain(|it| it.steps[0].at >= active.of.at);
-        }
-        narratives.retain(|it| !self.holds_client_still(snapshot, &it.steps[0]));
-        for opening in narratives.iter_mut().map(|it| &mut it.steps[0]).filter(|it| is_staged(it)) {
-            opening.text = opening.text.replacen("You ", "The lab ", 1);
+        if snapshot.interview.is_some() {
+            for opening in narratives.iter_mut().map(|it| &mut it.steps[0]) {
+                opening.text = opening.text.replacen("You ", "The lab ", 1);
+            }
         }
 
         let journey = scheduler.journey(snapshot.view.at);
@@ -126,10 +100,7 @@ impl Lab {
             narratives.iter().nth_back(1).and_then(|narrative| narrative.steps.last()).map_or(since, |step| step.at);
         let aside = journey.into_iter().chain(ballots).filter(|(at, _)| *at >= rival).max_by_key(|(at, _)| *at);
 
-        // A question takes the strip's other half.
-        let aside = if snapshot.quiz.is_none() { aside } else { None };
-        narratives
-            .drain(..narratives.len().saturating_sub(if aside.is_some() || snapshot.quiz.is_some() { 1 } else { 2 }));
+        narratives.drain(..narratives.len().saturating_sub(if aside.is_some() { 1 } else { 2 }));
         let callout = |Step { at, event, part, text, tone }| Callout {
             part: Some(Part::parse(&part)),
             text,

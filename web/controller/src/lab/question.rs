@@ -1,7 +1,7 @@
 //! A lesson's question. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
 //! cluster changes anyway, the question is withdrawn and can be asked again.
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::TopicPartition;
 use lab_lessons::{
     format::model::{StepKind, Template},
     questions::{
@@ -263,22 +263,6 @@ impl State {
 fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     let names = backend.view().headline().into_iter().map(|headline| headline.partition.name);
     names.into_iter().find(|name| mentions(stem, &name.to_string()))
-}
-
-/// Returns the group that `stem` names, or of which it names a consumer.
-pub(super) fn subject_group(backend: &Backend, stem: &str) -> Option<String> {
-    let view = backend.view();
-    let named = view.groups().into_iter().map(|group| group.id).find(|id| mentions(stem, id));
-    let stem = stem.to_lowercase().replace("consumer ", "consumer_");
-    named.or_else(|| {
-        let consumer = view.consumers().find(|it| mentions(&stem, &format!("consumer_{}", it.name.to_lowercase())));
-        consumer?.group_id.clone()
-    })
-}
-
-/// Returns the application that `stem` names.
-pub(super) fn subject_application(backend: &Backend, stem: &str) -> Option<NodeId> {
-    backend.view().applications().map(|it| &it.consumer).find(|it| mentions(stem, &it.name)).map(|it| it.id)
 }
 
 fn mentions(stem: &str, name: &str) -> bool {

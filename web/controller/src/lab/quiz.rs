@@ -3,17 +3,15 @@
 
 mod commands;
 
-use std::{ops::Range, rc::Rc};
+use std::rc::Rc;
 
 use lab_common::id::NodeId;
 use lab_lessons::{
     format::model::Lesson,
     questions::cluster_quiz::{self, Cluster, History, Preferences, Status, Trial},
+    step::QuestionPicture,
 };
-use lab_runtime::{
-    machine::Time,
-    view::{Action, ClusterView},
-};
+use lab_runtime::view::{Action, ClusterView};
 
 pub use self::commands::QuizCommand;
 use super::{
@@ -89,8 +87,6 @@ pub struct QuizView {
     pub is_copy: bool,
     pub is_held: bool,
     pub is_untested: bool,
-    /// The time in which the copy's actions are those of the question.
-    pub staged: Range<Time>,
     /// The action that the learner performs on the real cluster, to test the prediction.
     pub action: Option<Action>,
     /// A real node that was killed for a question, and is still down.
@@ -115,11 +111,6 @@ impl Quiz {
             is_copy: self.own.is_some(),
             is_held: matches!(self.proof, Proof::Held(_)),
             is_untested: matches!(self.proof, Proof::Untested),
-            staged: match &self.proof {
-                Proof::Copy(it) => it.from..it.to,
-                Proof::HiddenFault(it) => it.at..Time(it.at.0 + 1),
-                _ => Range::default(),
-            },
             action: if let Proof::Trial(trial, _) = &self.proof { Some(trial.action().clone()) } else { None },
             broken: self.broken(backend),
             score: self.score(),
@@ -137,6 +128,10 @@ impl Quiz {
 
     pub(super) fn demonstration(&self) -> Option<&Demonstration> {
         if let Proof::Copy(demonstration) = &self.proof { Some(demonstration) } else { None }
+    }
+
+    pub(super) fn has_trial(&self) -> bool {
+        matches!(self.proof, Proof::Trial(..))
     }
 
     fn broken(&self, backend: &Backend) -> Option<NodeId> {
@@ -177,7 +172,11 @@ impl Quiz {
             None => Proof::Present,
         };
         let origin = origin(backend, preferences.seed);
-        self.stage = QuizStage::Asking(Box::new(ActiveQuestion::generated(ctx, backend, posed, origin)));
+        let story = preferences.diagnosis.as_ref().filter(|_| self.history.step().is_some());
+        let opening = story.and_then(|it| it.narratives.last()?.steps.first());
+        let lead = opening.map(|step| step.text.clone()).filter(|text| text.starts_with("You "));
+        let active = ActiveQuestion { lead, ..ActiveQuestion::generated(ctx, backend, posed, origin) };
+        self.stage = QuizStage::Asking(Box::new(active));
         Ok(true)
     }
 
@@ -190,9 +189,9 @@ impl Quiz {
     fn follow(&mut self, ctx: &Ctx, backend: &Backend, view: &ClusterView) {
         let (QuizStage::Asking(active), Some(bank)) = (&mut self.stage, &self.bank) else { return };
         match &mut self.proof {
+            Proof::Copy(demonstration) => _ = demonstration.follow(active, view, false),
             _ if active.is_judged() => {}
             Proof::Present if active.of != HistoryPoint::of(backend) => self.withdraw(CHANGED),
-            Proof::Copy(demonstration) => _ = demonstration.follow(active, view, false),
             Proof::Trial(trial, seen) => {
                 let events = backend.events_since(*seen);
                 *seen = backend.event_count();
@@ -203,6 +202,7 @@ impl Quiz {
                     Status::Running => active.phase = Phase::Playing,
                     Status::Decided(question) => {
                         active.decide(ctx, question);
+                        active.mark_picture(|picture| picture.with_outcome(trial.events(), view));
                         active.record(ctx);
                     }
                 }
@@ -287,7 +287,7 @@ impl State {
 
     /// Plays the outcome of the question that has just been locked in. A trial waits for the learner's action.
     pub(super) fn play_quiz_answer(&mut self) -> Result<(), String> {
-        let Some(quiz) = self.mode.quiz_mut().filter(|quiz| !matches!(quiz.proof, Proof::Trial(..))) else {
+        let Some(quiz) = self.mode.quiz_mut().filter(|quiz| !quiz.has_trial()) else {
             return Ok(());
         };
         let Some(active) = quiz.question_mut() else { return Ok(()) };
@@ -298,29 +298,39 @@ impl State {
             self.playback.pause();
         }
 
-        let can_play = active.has_outcome() && self.backend.world().is_some();
-        let Some(reveal) = active.question.as_ref().ok().filter(|_| can_play).map(|it| it.reveal.clone()) else {
+        if !active.has_outcome() || self.backend.world().is_none() {
             return Ok(());
-        };
-        let about = active.about.clone();
-        let held = active.held_clients(&self.backend.view());
+        }
         let has_motion = self.ctx.has_motion();
         quiz.show_copy(&mut self.backend, &mut self.timeline)?;
 
-        quiz.proof =
-            Proof::Copy(Box::new(Demonstration::perform(&mut self.backend, reveal, about, &held, has_motion)?));
-        quiz.question_mut().into_iter().for_each(|active| active.phase = Phase::Playing);
+        let Some(active) = quiz.question_mut() else { return Ok(()) };
+        let demonstration = Demonstration::perform(&mut self.backend, active, None, has_motion)?;
+        active.phase = Phase::Playing;
+        quiz.proof = Proof::Copy(Box::new(demonstration));
         self.playback.press(has_motion, self.backend.now());
         Ok(())
     }
 
+    /// Plays the outcome or the hidden fault again.
+    fn watch_again(&mut self) {
+        match self.mode.quiz_mut().map(|quiz| &mut quiz.proof) {
+            Some(Proof::Copy(demonstration)) => demonstration.rewind(&mut self.backend),
+            Some(Proof::HiddenFault(hidden_fault)) => self.backend.seek(hidden_fault.at),
+            _ => return,
+        }
+        self.timeline.note_jump();
+        self.playback.press(true, self.backend.now());
+    }
+
     /// Judges a locked prediction about a real cluster by its key, without its fault.
     fn judge_untested(&mut self) {
-        let Some(quiz) = self.mode.quiz_mut().filter(|quiz| matches!(quiz.proof, Proof::Trial(..))) else { return };
+        let Some(quiz) = self.mode.quiz_mut().filter(|quiz| quiz.has_trial()) else { return };
         let Some(active) = quiz.question_mut().filter(|active| active.phase == Phase::Locked) else { return };
 
         active.record(&self.ctx);
         active.phase = Phase::Judged;
+        active.mark_picture(QuestionPicture::with_verdict);
         quiz.proof = Proof::Untested;
     }
 

@@ -93,7 +93,7 @@ impl Snapshot {
     }
 
     /// Returns the question of a quiz or an interview.
-    pub(super) fn question(&self) -> Option<&ActiveQuestion> {
+    pub fn question(&self) -> Option<&ActiveQuestion> {
         match self.interview.as_ref().map(|interview| &interview.place) {
             Some(InterviewScreen::Asking { active, .. }) => Some(active),
             _ => self.quiz.as_ref()?.stage.question(),

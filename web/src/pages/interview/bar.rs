@@ -31,6 +31,8 @@ pub(super) fn Bar(ViewProps { interview }: &ViewProps) -> Html {
                 <button class="ui-button" onclick={move |_| lab.send(InterviewCommand::End)}>{ "End interview" }</button>
             } else if interview.review.is_some() {
                 <button class="ui-button" onclick={move |_| lab.send(InterviewCommand::End)}>{ "Back to your review" }</button>
+            } else {
+                <a class="ui-button" href="#course">{ "Back to the course" }</a>
             }
         </div>
     }

@@ -58,8 +58,8 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
             interview.step.is_some(),
         ),
         InterviewScreen::Unavailable => (html! { <Unavailable {key} interview={interview.clone()} /> }, false),
-        InterviewScreen::Asking { scene, .. } => {
-            (html! { <computed::ComputedQuestion {key} interview={interview.clone()} /> }, scene.is_some())
+        InterviewScreen::Asking { .. } => {
+            return html! { <computed::ComputedQuestion {key} snapshot={snapshot.clone()} ui={ui.clone()} /> };
         }
     };
     let has_side = !has_scene && interview.is_kept;
@@ -69,7 +69,6 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
             <div class={classes!("iv-desk", has_scene.then_some("has-scene"), has_side.then_some("has-side"))}>
                 <>{ question }</>
                 if interview.step.is_some() { <step::RunningStep snapshot={snapshot.clone()} ui={ui.clone()} /> }
-                else if has_scene { <computed::Cluster snapshot={snapshot.clone()} ui={ui.clone()} /> }
                 if has_side { <results::ResultsSoFar {interview} /> }
             </div>
         </>

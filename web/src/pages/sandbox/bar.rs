@@ -65,7 +65,7 @@ pub(super) fn Bar(BarProps { snapshot, ui, controls, children }: &BarProps) -> H
                     <ProduceForm partition={ui.partition.clone()} controls={controls.clone()} />
                 </div>
             }
-            <button class="ui-button" id="quiz-me" onclick={move |_| lab.send(QuizCommand::PoseQuestion)}>{ "Quiz me" }</button>
+            if snapshot.quiz.is_none() { <button class="ui-button" id="quiz-me" onclick={move |_| lab.send(QuizCommand::PoseQuestion)}>{ "Quiz me" }</button> }
             { children.clone() }
             <MoreActions seed={snapshot.seed} has_background={snapshot.background} />
         </div>
@@ -78,7 +78,7 @@ pub(super) fn MainActions(SandboxProps { snapshot, ui }: &SandboxProps) -> Html 
     let share = use_click(|| UiAction::Dialog(Some(Dialog::Share)));
     html! {
         <div class="sb-actions">
-            if snapshot.quiz.is_none() { <SceneChoice view={snapshot.view.clone()} scene={ui.scene} /> }
+            <SceneChoice view={snapshot.view.clone()} scene={ui.scene} />
             <button class="ui-button" onclick={build}>{ "Build" }</button>
             <button class="ui-button" onclick={share}>{ "Share" }</button>
         </div>

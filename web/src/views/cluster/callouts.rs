@@ -31,13 +31,10 @@ pub(super) struct StripProps {
     pub is_reserved: bool,
     pub has_links: bool,
     pub can_edit: bool,
-    pub question: Option<Html>,
 }
 
 #[component]
-pub(super) fn Strip(
-    StripProps { snapshot, narration, is_reserved, has_links, can_edit, question }: &StripProps,
-) -> Html {
+pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, has_links, can_edit }: &StripProps) -> Html {
     let choose = use_choose();
     let strip = use_node_ref();
     let size = use_size(&strip);
@@ -58,14 +55,13 @@ pub(super) fn Strip(
     };
     let narratives: Vec<Html> = narration.narratives.iter().zip(1..).map(narrative).collect();
 
-    let has_space = narratives.len() < 2 && narration.aside.is_none() && question.is_none();
+    let has_space = narratives.len() < 2 && narration.aside.is_none();
     html! {
         <div class={classes!("mp-strip", is_reserved.then_some("is-reserved"))} ref={strip}>
             if narratives.is_empty() && *is_reserved { { asides::key(&snapshot.view, *can_edit) } }
             <>{ for narratives }</>
             { narration.aside.map(|aside| asides::draw(aside, snapshot)) }
             if *has_links { { asides::links(&snapshot.view, has_space) } }
-            { question.clone() }
         </div>
     }
 }

@@ -3,7 +3,7 @@
 //! It is a map: controllers above, producers on the left, consumers on the right, and a board between them. The board holds
 //! the `grid` of brokers and partitions, or the sections of a selection or a scene. `views::motion` draws the wires and
 //! what travels on them. On the user's own cluster, one `subject` has the colour and one `sentence` tells what happened.
-//! Beside a question, the map shows everything, and `callouts` lists it. The other modules are the parts and their controls.
+//! In an incident, the map shows everything, and `callouts` lists it. The other modules are the parts and their controls.
 
 mod asides;
 mod assignment;
@@ -112,9 +112,6 @@ pub(crate) struct ClusterProps {
     /// Whether the map has the form for producing a record.
     #[prop_or_default]
     pub can_produce: bool,
-    /// A question that shares the strip with the callouts.
-    #[prop_or_default]
-    pub question: Option<Html>,
 }
 
 /// The input of every section.
@@ -153,19 +150,18 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
         None if !is_form => lab.narration(snapshot, partition),
         _ => Narration::default(),
     });
-    let is_guided =
-        lab.lesson().is_none() && props.callouts.is_none() && props.question.is_none() && !snapshot.hides_fault();
+    let is_guided = lab.lesson().is_none() && props.callouts.is_none() && snapshot.question().is_none();
     subject::use_lead(narration.lead.clone().filter(|_| lab.lesson().is_none()));
     let strip = |is_reserved: bool| {
-        // A replay's narrative is above the picture.
-        if is_guided && snapshot.narrative.is_some() {
+        // A replay's narrative is above the picture, and a question's verdict beside it.
+        if is_guided && snapshot.narrative.is_some() || snapshot.question().is_some() {
             return Html::default();
         }
         if is_guided {
             return html! { <Sentence snapshot={snapshot.clone()} ui={props.ui.clone()} narration={narration.clone()} /> };
         }
         html! {
-            <Strip snapshot={snapshot.clone()} narration={narration.clone()} {is_reserved} has_links={lab.lesson().is_none()} can_edit={props.controls.can_edit} question={props.question.clone()} />
+            <Strip snapshot={snapshot.clone()} narration={narration.clone()} {is_reserved} has_links={lab.lesson().is_none()} can_edit={props.controls.can_edit} />
         }
     };
 
@@ -307,7 +303,7 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
                     if layout.is_compact && !layout.has_sides { <div class="cl-section mp-rest">{ cx.rest() }</div> }
                     // A system lays its own wires.
                     if !cx.shown.contains(&Section::System) {
-                        <MapLayer frame={with_frames_in_flight(snapshot)} links={Rc::<[_]>::from(cx.wires())} onpress={cx.on_wire()} view={view.clone()} {choose} />
+                        <MapLayer frame={with_frames_in_flight(snapshot, props.ui.inspecting)} links={Rc::<[_]>::from(cx.wires())} onpress={cx.on_wire()} view={view.clone()} {choose} />
                     }
                     if !is_guided { <Badges narration={narration.clone()} /> }
                 }

@@ -88,7 +88,7 @@ pub(crate) fn PictureView(props: &PictureProps) -> Html {
     });
     html! {
         <div class={classes!("dr-picture", drawing.is_narrow.then_some("is-narrow"))}>
-            <div class={classes!("dr-sheet", is_gliding.then_some("is-gliding"))} style={format!("--least:{least}px;--most:{limit}")} ref={sheet}>
+            <div class={classes!("dr-sheet", is_gliding.then_some("is-gliding"))} style={format!("--least:{least}px;--most:{limit};--tallest:{most}px")} ref={sheet}>
                 <ContextProvider<SceneLandmarks> context={SceneLandmarks(landmarks.setter())}>{ painted }</ContextProvider<SceneLandmarks>>
             </div>
             <div class="dr-list"><div class="dr-callouts" style={list}>{ callouts::listed(&callouts.all, onseek) }</div></div>

@@ -38,14 +38,16 @@ const HEARTBEAT_PX: f64 = 12.0;
 
 /// Returns the snapshot's frame for a map that can be inspected. When the picture is settled, its flights are the
 /// view's in-flight requests and responses.
-pub(crate) fn with_frames_in_flight(snapshot: &Snapshot) -> Rc<Frame> {
+pub(crate) fn with_frames_in_flight(snapshot: &Snapshot, is_inspecting: bool) -> Rc<Frame> {
     let view = &snapshot.view;
     let is_settled = snapshot.playhead.is_settled;
     let mut frame = Frame::clone(&snapshot.frame);
     frame.flights.retain(|_| !is_settled);
 
-    let is_shown =
-        |it: &&FrameView| snapshot.live.is_none() && if it.facts.background { snapshot.background } else { is_settled };
+    // Routine messages would cover a still picture, unless the user is stepping through them in the inspector.
+    let is_shown = |it: &&FrameView| {
+        snapshot.live.is_none() && if it.facts.background { snapshot.background } else { is_settled && is_inspecting }
+    };
     frame.flights.extend(view.in_flight.iter().filter(is_shown).take(MAX_FRAMES).map(|it| in_flight(view, it)));
     Rc::new(frame)
 }

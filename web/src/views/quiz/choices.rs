@@ -26,9 +26,17 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     let is_compact = layout.is_compact();
     let options = question.options.iter().enumerate().map(|(i, option)| {
         let lab = lab.clone();
+        let lock = lab.clone();
         let chosen = active.draft.chosen.contains(&i);
         // The input is rendered from the state, so that the two always agree.
         let onchange = Callback::from(move |_: Event| lab.send(QuestionCommand::Choose { option: i, is_multiple: several }));
+        // The right arrow leads on everywhere else, so on a chosen option it must not choose the next one.
+        let onkeydown = Callback::from(move |event: KeyboardEvent| {
+            if event.key() == "ArrowRight" && chosen && !several {
+                event.prevent_default();
+                lock.send(QuestionCommand::LockIn);
+            }
+        });
         let (class, compact_class, remark) = match (active.phase, option.right, chosen) {
             (Phase::Judged, true, _) => ("option happened", "is-right", "What happened"),
             (Phase::Judged, false, true) => ("option missed", "is-wrong", "You"),
@@ -39,7 +47,7 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
         };
         html! {
             <label key={option.name.clone() + &option.text} class={if is_compact { compact_class } else { class }}>
-                <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={!active.is_open()} {onchange} />
+                <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={!active.is_open()} {onchange} {onkeydown} />
                 if is_compact && active.is_judged() && option.right { <Glyph name="done" /> }
                 <span class="what">{ formatted(&option.text) }</span>
                 if is_compact && !remark.is_empty() { <small>{ remark }</small> }

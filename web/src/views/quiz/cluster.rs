@@ -1,4 +1,4 @@
-//! The strip of "Quiz me" below the map: the question, the score, and the ways on.
+//! "Quiz me" on the question screen: the question, the score, and the ways on.
 
 use std::rc::Rc;
 
@@ -11,28 +11,30 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-use super::{QuestionPanel, button};
+use super::{QuestionPanel, QuestionScreen, Stage, button};
 use crate::{
     base::icon::Glyph,
     state::{
         backend::action_label,
         context::use_lab,
         lab::{
-            ActiveQuestion, Lab, Phase, PlaybackCommand, QuestionCommand, QuizCommand, QuizStage, QuizView,
-            SandboxCommand, Snapshot,
+            ActiveQuestion, Lab, Phase, QuestionCommand, QuizCommand, QuizStage, QuizView, SandboxCommand, Snapshot,
         },
     },
     views::widgets::text::filled,
 };
 
 #[derive(Properties, PartialEq)]
-pub(crate) struct ClusterQuestionProps {
+pub(crate) struct ClusterQuizProps {
     pub snapshot: Rc<Snapshot>,
     pub quiz: Rc<QuizView>,
+    /// The Sandbox's own stage.
+    pub whole: Html,
+    pub shows_whole: bool,
 }
 
 #[component]
-pub(crate) fn ClusterQuestion(ClusterQuestionProps { snapshot, quiz }: &ClusterQuestionProps) -> Html {
+pub(crate) fn ClusterQuiz(ClusterQuizProps { snapshot, quiz, whole, shows_whole }: &ClusterQuizProps) -> Html {
     let lab = use_lab();
     let panel = use_node_ref();
     let active = quiz.stage.question();
@@ -78,40 +80,57 @@ pub(crate) fn ClusterQuestion(ClusterQuestionProps { snapshot, quiz }: &ClusterQ
 
     let (right, answered) = quiz.score;
     let subject = if quiz.is_copy {
-        "This is a copy. Your own cluster is unchanged".into()
+        "On a copy of your cluster".into()
     } else if quiz.is_untested {
-        "This is the lab's prediction. Your cluster is unchanged".into()
+        "The lab's prediction. Your cluster is unchanged".into()
     } else if quiz.is_held {
-        "The map is held for this question, while the cluster runs on".into()
+        "Your cluster as the question found it".into()
     } else if phase == Some(Phase::Open) && snapshot.live.is_none() {
-        format!("A question about your cluster, at {}", tenths(view.at.as_ms()))
+        format!("Your cluster at {}", tenths(view.at.as_ms()))
     } else {
-        "A question about your cluster".to_owned()
+        "Your cluster".to_owned()
     };
+    let way_back = if snapshot.live.is_some() { "Back to the cluster" } else { "Back to the Sandbox" };
+    let leave = lab.clone();
+    let header = html! {
+        <>
+            <div class="qz-place"><h1>{ "Quiz" }</h1><small>{ subject }if answered > 0 { { format!(" · {right} of {answered} correct") } }</small></div>
+            <button class="ui-button qz-leave" aria-label={way_back} onclick={move |_| end(&leave)}><Glyph name="x" /><span>{ way_back }</span></button>
+        </>
+    };
+    let stage = match (&quiz.stage, active) {
+        (QuizStage::Preparing, _) => Stage::Reserved,
+        (_, Some(active)) if active.picture.is_some() => Stage::Picture,
+        _ => Stage::Whole,
+    };
+    let can_replay = quiz.is_copy && phase == Some(Phase::Judged);
+    let onreplay = can_replay.then(|| Callback::from(move |_| lab.send(QuizCommand::WatchAgain)));
+
     html! {
-        <section class={classes!("qz-panel", (phase == Some(Phase::Playing)).then_some("is-playing"))} aria-label="Quiz" ref={panel}>
-            <small>{ subject }if answered > 0 { { format!(" · {right} of {answered} correct") } }</small>
-            <p role="status">{ status }</p>
-            if let Some(active) = active {
-                <QuestionPanel key={quiz.number} active={active.clone()}>{ controls }</QuestionPanel>
-            } else {
-                <div class="qz-controls">{ controls }</div>
-            }
-            <button class="ui-icon" aria-label="End the quiz" title="End the quiz" onclick={move |_| end(&lab)}><Glyph name="x" /></button>
-        </section>
+        <QuestionScreen snapshot={snapshot.clone()} {header} {stage} whole={whole.clone()} shows_whole={*shows_whole} {onreplay}>
+            <section class="qz-panel" aria-label="Quiz" ref={panel}>
+                <p role="status">{ status }</p>
+                if let Some(active) = active {
+                    <QuestionPanel key={quiz.number} active={active.clone()}>{ controls }</QuestionPanel>
+                } else {
+                    <div class="qz-controls">{ controls }</div>
+                }
+            </section>
+        </QuestionScreen>
     }
 }
 
 fn end(lab: &Lab) {
-    if let Some(opener) = gloo::utils::document().get_element_by_id("quiz-me") {
-        let _ = opener.unchecked_ref::<HtmlElement>().focus();
-    }
     lab.send(QuizCommand::End);
 }
 
 /// Renders what the learner can do once the answer is locked in.
 fn controls(lab: &Lab, view: &ClusterView, quiz: &QuizView, active: &ActiveQuestion) -> Html {
     match (active.phase, quiz.action.clone()) {
+        (Phase::Open, _) if !quiz.is_review => {
+            let lab = lab.clone();
+            html! { <button type="button" class="ui-quiet" onclick={move |_| lab.send(QuizCommand::PoseQuestion)}>{ "Another question" }</button> }
+        }
         (Phase::Open, _) | (Phase::Locked, None) => Html::default(),
         (Phase::Locked, Some(action)) => {
             let label = match action {
@@ -127,16 +146,10 @@ fn controls(lab: &Lab, view: &ClusterView, quiz: &QuizView, active: &ActiveQuest
         }
         (Phase::Playing, None) => button(lab, "Skip to the result", true, |lab| lab.send(QuestionCommand::SkipOutcome)),
         (Phase::Judged, _) => {
-            let start = quiz.staged.start;
-            let replay = move |lab: &Lab| {
-                lab.send(PlaybackCommand::Seek(start));
-                lab.send(PlaybackCommand::Play);
-            };
             html! {
                 <>
                     if let Some(lesson) = lab_lessons::course::entry(&quiz.lesson) { <a href={format!("#lesson={}", lesson.name)}>{ format!("Lesson: {}", lesson.title) }</a> }
                     if quiz.is_review { <a href="#interview">{ "Back to your review" }</a> }
-                    if active.is_hidden_fault() { { button(lab, "Show me", false, replay) } }
                     if quiz.is_copy { { button(lab, "Continue from here", false, |lab| lab.send(QuizCommand::ContinueFromCopy)) } }
                     { button(lab, "Next question", quiz.broken.is_none(), |lab| lab.send(QuizCommand::PoseQuestion)) }
                     if let Some(node) = quiz.broken { { button(lab, &restart_label(view, node), true, |lab| lab.send(QuizCommand::PredictRestoration)) } }

@@ -1,5 +1,6 @@
 //! Marked questions: the learner answers, locks in, and reads the verdict. Each kind of answer has its own component, and
-//! a [`Layout`] fits it to its place. Lessons use [`QuestionForm`], and "Quiz me" and interviews use [`QuestionPanel`].
+//! a [`Layout`] fits it to its place. Lessons use [`QuestionForm`]. "Quiz me" and interviews put a [`QuestionPanel`] on a
+//! [`QuestionScreen`].
 
 mod aftermath;
 mod cause;
@@ -10,16 +11,18 @@ mod number;
 mod offered;
 mod order;
 mod panel;
+mod screen;
 mod stage;
+mod terms;
 mod verdict;
 mod watching;
 mod words;
 
-pub(crate) use aftermath::aftermath;
-pub(crate) use cluster::ClusterQuestion;
+pub(crate) use cluster::ClusterQuiz;
 use lab_lessons::questions::{quiz::Question, reply::Kind};
 pub(crate) use offered::Questions;
 pub(crate) use panel::{QuestionPanel, button};
+pub(crate) use screen::{QuestionScreen, Stage};
 pub(crate) use verdict::step_status;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
@@ -32,11 +35,8 @@ use crate::{
         lab::{ActiveQuestion, Lab, Phase, QuestionCommand},
         ui::UiAction,
     },
-    views::widgets::markdown::{formatted, with_terms},
+    views::widgets::markdown::formatted,
 };
-
-/// The time in which the map adapts to a new height.
-const LAYOUT_MS: u32 = 100;
 
 /// The place of the panel.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,7 +76,7 @@ pub(crate) fn QuestionForm(props: &QuestionFormProps) -> Html {
     let lab = use_lab();
     let active = &props.active;
     let layout = props.layout;
-    use_subject(active, layout);
+    use_subject(active);
     let focus = use_focus_soon();
 
     let question = match &active.question {
@@ -121,7 +121,7 @@ fn fields(answer: AnswerProps) -> Html {
     let is_later = !question.reveal.actions.is_empty() && active.is_open() && *layout == Layout::Pane;
     let text = html! {
         <>
-            <legend id="quiz-stem">{ if *layout == Layout::Panel { with_terms(&question.stem, &mut Vec::new()) } else { formatted(&question.stem) } }</legend>
+            <legend id="quiz-stem">{ if *layout == Layout::Panel { verdict::stem(question) } else { formatted(&question.stem) } }</legend>
             if let Some(instead) = &active.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
             if let Some((command, printed)) = &question.output {
                 <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>
@@ -177,32 +177,12 @@ fn printed_line(line: &str) -> Html {
 
 /// A hook that enlarges, in the cluster diagram, the partition that the quiz question mentions, if any.
 #[hook]
-fn use_subject(active: &ActiveQuestion, layout: Layout) {
+fn use_subject(active: &ActiveQuestion) {
     let choose = use_choose();
     use_effect_with((active.about.clone(), active.name.clone(), active.of), move |(about, ..)| {
         if let Some(partition) = about {
             choose.dispatch(UiAction::Large(partition.clone()));
         }
-    });
-
-    // The map shares the window with a panel, so its subject may be out of view.
-    let part = match (active.application, &active.group, &active.about) {
-        (Some(id), ..) if active.target.is_none() => format!("data-node='{id}'"),
-        (_, Some(group), _) if active.target.is_none() => format!("data-part='group:{group}'"),
-        (.., Some(partition)) => format!("data-part^='replica:{partition}@'"),
-        _ if active.is_generated => "data-node".into(),
-        _ => "data-part^='replica:'".into(),
-    };
-    use_effect_with((part, layout, active.phase), |(part, layout, _)| {
-        let selector = format!("#cluster [{part}]");
-        let scroll = move || {
-            let Ok(parts) = gloo::utils::document().query_selector_all(&selector) else { return };
-            // If they do not all fit, the first one stays in view.
-            let ends = [parts.length().saturating_sub(1), 0].into_iter().filter_map(|index| parts.item(index));
-            ends.for_each(|part| reveal(part.unchecked_ref()));
-        };
-        let timeout = (*layout == Layout::Panel).then(|| gloo::timers::callback::Timeout::new(LAYOUT_MS, scroll));
-        move || drop(timeout)
     });
 }
 

@@ -5,21 +5,19 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-use super::{AnswerProps, Layout, fields, lock_in, use_subject, verdict};
+use super::{AnswerProps, Layout, aftermath::aftermath, fields, lock_in, terms, use_subject, verdict};
 use crate::state::{
     context::use_lab,
     lab::{ActiveQuestion, Lab},
 };
+use crate::views::widgets::markdown::with_terms;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct QuestionPanelProps {
     pub active: ActiveQuestion,
     /// What leads up to the question.
     #[prop_or_default]
-    pub lead: Html,
-    /// What follows the verdict.
-    #[prop_or_default]
-    pub more: Html,
+    pub lead: Option<String>,
     /// The buttons other than "Lock in". They stay in view while the text scrolls.
     pub children: Html,
 }
@@ -29,7 +27,7 @@ pub(crate) fn QuestionPanel(props: &QuestionPanelProps) -> Html {
     let lab = use_lab();
     let form = use_node_ref();
     let active = &props.active;
-    use_subject(active, Layout::Panel);
+    use_subject(active);
     use_effect_with((active.phase, active.is_open(), form.clone()), |(_, is_open, form)| {
         let find = |selector| form.cast::<Element>()?.query_selector(selector).ok()?;
         find(".qz-text").iter().for_each(|text| text.set_scroll_top(0));
@@ -49,9 +47,10 @@ pub(crate) fn QuestionPanel(props: &QuestionPanelProps) -> Html {
     html! {
         <form class={classes!("qz-question", (!active.is_open()).then_some("is-locked"))} aria-label={name} data-kind={active.name.clone()} onsubmit={lock_in(&lab)} ref={form}>
             <div class="qz-text">
-                if active.is_open() { { props.lead.clone() } } else { { verdict::stem(question) } }
+                if let Some(lead) = props.lead.as_ref().or(active.lead.as_ref()) { <p class="qz-context">{ with_terms(lead, &mut Vec::new()) }</p> }
+                if !active.is_open() { <div class="qz-stem">{ verdict::stem(question) }</div> }
                 <p class="qz-verdict" role="status">{ verdict::panel_status(active, question) }</p>
-                if active.is_open() { { fields(answer) } } else { { props.more.clone() } }
+                if active.is_open() { { fields(answer) }{ terms::of_options(question) } } else { { aftermath(active) } }
             </div>
             <div class="qz-controls">
                 { props.children.clone() }

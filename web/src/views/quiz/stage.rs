@@ -21,8 +21,19 @@ const ACTS: &str = ".cl-button, .sc-act, [aria-haspopup], [role=menu]";
 pub(super) fn Pressable(AnswerProps { active, question, layout }: &AnswerProps) -> Html {
     let lab = use_lab();
     let selector = |option: &AnswerOption| match active.target? {
-        Target::Node => Some(format!("#cluster [data-node='{}']", option.number?)),
-        Target::Offset => Some(record_selector(active.about.as_ref()?, option.number?)),
+        Target::Node => {
+            let id = option.number?;
+            Some(format!(
+                "#cluster :is([data-node='{id}'], .dr-part:is([data-part='broker:{id}'], [data-part='controller:{id}']))"
+            ))
+        }
+        Target::Offset => {
+            let offset = option.number?;
+            Some(format!(
+                ":is({}, #cluster [data-part='offset:{offset}'])",
+                record_selector(active.about.as_ref()?, offset)
+            ))
+        }
     };
     let selectors = Vec::from_iter(question.options.iter().map(selector));
 

@@ -24,9 +24,16 @@ pub(crate) fn step_status(active: &ActiveQuestion) -> Html {
     }
 }
 
-/// Renders the question above its verdict, because a panel hides its options once the answer is locked in.
+/// Renders a panel's question. The sentence that asks is its heading, and the others are its context.
 pub(super) fn stem(question: &Question) -> Html {
-    html! { <p class="qz-stem">{ formatted(&question.stem) }</p> }
+    let (context, asking) = question.split_stem();
+    let known = &mut Vec::new();
+    html! {
+        <>
+            if !context.is_empty() { <span class="qz-context">{ with_terms(&context, known) }</span>{ " " } }
+            <b class="qz-asking">{ with_terms(asking, known) }</b>
+        </>
+    }
 }
 
 /// Renders what a panel announces about the answer: each mistake with its reason, and the key.
@@ -45,7 +52,7 @@ pub(super) fn panel_status(active: &ActiveQuestion, question: &Question) -> Html
     let is_right = active.is_right();
     let options = Vec::from_iter(explained(active, question).into_iter().map(|index| &question.options[index]));
     let labelled = |label: &str, option: &AnswerOption| {
-        html! { <span><b class={option.right.then_some("is-good")}>{ label }{ sentence(option) }</b>{ with_terms(&option.why, &mut Vec::new()) }</span> }
+        html! { <span><b class={if option.right { "is-good" } else { "is-bad" }}>{ label }{ sentence(option) }</b>{ with_terms(&option.why, &mut Vec::new()) }</span> }
     };
     match question.kind {
         Kind::Order => reply(is_right, "The events happened in this order."),
@@ -56,7 +63,6 @@ pub(super) fn panel_status(active: &ActiveQuestion, question: &Question) -> Html
             html! { <>{ reply(false, "") }{ for options.into_iter().map(mistake) }</> }
         }
         Kind::One | Kind::Stage | Kind::Number => {
-            // A phone shows neither the question nor its options beside the verdict, so the verdict names the answer.
             let mistake = options.iter().find(|option| !option.right);
             let given = mistake.map(|option| option.text.clone()).or_else(|| active.draft.text(question));
             let given = format!("Not quite. You said: {}. ", given.unwrap_or_default().trim_end_matches('.'));

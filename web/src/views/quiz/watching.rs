@@ -19,14 +19,18 @@ pub(super) fn watching(active: &ActiveQuestion, question: &Question) -> Html {
     }
 }
 
-pub(super) fn events(active: &ActiveQuestion) -> Html {
+pub(super) fn progress(active: &ActiveQuestion) -> Html {
+    html! { if let Some(watch) = &active.watch { <progress aria-label="Simulation" max="100" value={watch.percent.to_string()}></progress> } }
+}
+
+fn events(active: &ActiveQuestion) -> Html {
     let Some(watch) = &active.watch else { return Html::default() };
     let change = |change: &lab_lessons::run::changes::Change| {
         html! { <li key={change.text.clone()}><Glyph name="done" /><span>{ &change.text }</span><small>{ tenths(change.after_ms) }</small></li> }
     };
     html! {
         <>
-            <progress aria-label="Simulation" max="100" value={watch.percent.to_string()}></progress>
+            { progress(active) }
             <ol class="happenings" aria-label="Events so far">{ for watch.changes.iter().map(change) }</ol>
         </>
     }

@@ -1,5 +1,6 @@
 //! Renders a lesson's Markdown as HTML. Its values must already be filled in.
 
+use lab_lessons::course::glossary;
 use lab_lessons::format::{
     markdown::{self, Element, Node},
     words::Inline,
@@ -21,6 +22,10 @@ pub(crate) fn formatted(text: &str) -> Html {
 pub(crate) fn with_terms(text: &str, known: &mut Vec<&'static str>) -> Html {
     let mut span = |span| match span {
         Inline::Plain(text) | Inline::Tie { text, .. } => linked(&text, known, &[]),
+        Inline::Code(code) if let Some(word) = glossary::of_code(&code).filter(|it| !known.contains(&it.name)) => {
+            known.push(word.name);
+            html! { <button type="button" class="word" data-word={word.name} aria-description={word.means}><code>{ code }</code></button> }
+        }
         other => styled(vec![other]),
     };
     formatted_with(text, &mut |spans| spans.into_iter().map(&mut span).collect())

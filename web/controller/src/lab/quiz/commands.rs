@@ -52,6 +52,8 @@ pub enum QuizCommand {
     ContinueFromCopy,
     /// Shows the key of a prediction whose fault the learner will not perform on their real cluster.
     ShowAnswer,
+    /// Plays the outcome of the question, or its hidden fault, again.
+    WatchAgain,
     /// Poses the prediction whose action starts the real node that an earlier one has killed.
     PredictRestoration,
     /// Ends the quiz. If that would leave a real node down, the first call only says so.
@@ -85,6 +87,7 @@ impl Command for QuizCommand {
                 lab.change(|state| state.mode.quiz_mut().map(|quiz| quiz.own = None));
                 lab.send(Self::PoseQuestion);
             }
+            Self::WatchAgain => lab.change(State::watch_again),
             Self::ShowAnswer => lab.change(State::judge_untested),
             Self::PredictRestoration => {
                 lab.change(|state| state.mode.quiz_mut().map(|quiz| quiz.history.skip_to_restoration()));

@@ -7,7 +7,7 @@
 //! | `open ADDRESS`, `reload` | Opens `lesson=`, `question=`, `review=`, `interview` or `scenario=`, with what earlier pages have stored. `route.rs` describes them. |
 //! | `days N`, `seed N` | Advances the clock by N days, and sets the result of every random choice |
 //! | `view lesson`, `view quiz`, `view interview` | Prints the place in that activity, and its question |
-//! | `view evidence` | Prints the events that a verdict lists |
+//! | `view picture` | Prints the rows of the picture beside a question, with the marks of its verdict |
 //! | `view story`, `view markers` | Prints the sentences below the map, and the number of actions on the timeline |
 //! | `view cluster` | Prints the processes and links that have a fault |
 //! | `view progress`, `view review`, `view topics` | Prints the lessons that were opened, the concepts that are due, and the scores |

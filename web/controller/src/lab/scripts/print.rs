@@ -5,6 +5,7 @@ use lab_lessons::{
     course::entry,
     interview::{LEVELS, Turn, answers},
 };
+use lab_picture::rows::Row;
 use lab_runtime::view::{ClusterView, ProcessState};
 
 use super::question_of;
@@ -26,7 +27,11 @@ pub(super) fn view(lab: &Lab, environment: &dyn Environment, what: &str) -> Stri
         "interview" => interview(snapshot.interview.as_ref().expect("an interview")),
         "cluster" => faults(&snapshot.view),
         "console" => console(&snapshot.console),
-        "evidence" => question_of(&snapshot).iter().flat_map(|it| it.evidence()).map(|(text, _)| text).collect(),
+        "picture" => {
+            let drawn =
+                question_of(&snapshot).and_then(|it| Some(it.picture.as_ref()?.draw(&snapshot.view, it.is_open())));
+            drawn.iter().flat_map(|it| it.picture.rows.iter()).flat_map(picture_row).collect()
+        }
         "markers" => {
             vec![format!("markers: {}", lab.history(|it| it.all().iter().filter(|it| it.kind.is_action()).count()))]
         }
@@ -46,6 +51,12 @@ pub(super) fn view(lab: &Lab, environment: &dyn Environment, what: &str) -> Stri
         lines.extend(question_of(&snapshot).map(question));
     }
     if lines.is_empty() { format!("{what}: nothing") } else { lines.join("\n") }
+}
+
+/// Returns the name and state of a row of a question's picture, and its marks.
+fn picture_row(row: &Row) -> Vec<String> {
+    let marks = row.notes.iter().filter(|it| it.is_due).map(|it| format!("  {}. {}", it.number.unwrap_or(0), it.text));
+    [row.participant.to_string()].into_iter().chain(marks).collect()
 }
 
 pub(super) fn answer(answer: &Answer) -> String {
