@@ -91,6 +91,9 @@ impl Progress {
     /// of `world`. A clause that the learner broke, and so is not in `unmet_before`, is preferred.
     pub fn obstacle(&self, lesson: &Lesson, world: &World, unmet_before: &[usize]) -> Option<String> {
         let mut lasting = self.unmet_clauses(lesson);
+        if lesson.boss && !self.has_missed_goal(lesson) {
+            return self.goal_in_the_way(lesson, world).map(|goal| format!("Every remaining solution breaks the goal “{goal}”."));
+        }
         // With one false clause there is no choice, and `unmet` describes it.
         if lesson.boss || lasting.len() < 2 {
             return None;
@@ -119,16 +122,47 @@ impl Progress {
     }
 
     /// Plays the rest of the lesson on copies of `world`. `can_act` says whether the current step's lines can still be
-    /// performed. An incident has no such lines, so only its goals' `broken` conditions decide.
+    /// performed. An incident has no such lines, so its goals' `broken` conditions and its right scripts decide.
     pub fn outlook(&self, lesson: &Lesson, world: &World, can_act: bool) -> Outlook {
         let finishes = |acts| ForkedLesson::new(lesson, self, world).finishes(acts);
-        match () {
-            () if self.has_missed_goal(lesson) => Outlook::Lost,
-            () if lesson.boss || !lesson.has_scenes() => Outlook::NeedsMove,
-            () if finishes(false) => Outlook::Completes,
-            () if can_act && finishes(true) => Outlook::NeedsMove,
-            () => Outlook::Lost,
+        if self.has_missed_goal(lesson) || lesson.boss && self.goal_in_the_way(lesson, world).is_some() {
+            Outlook::Lost
+        } else if lesson.boss || !lesson.has_scenes() {
+            Outlook::NeedsMove
+        } else if finishes(false) {
+            Outlook::Completes
+        } else if can_act && finishes(true) {
+            Outlook::NeedsMove
+        } else {
+            Outlook::Lost
         }
+    }
+
+    /// Returns the label of a goal that an incident's solutions would all break from here. A solution that merely fails
+    /// proves nothing, because the learner may first repair what a wrong move has done.
+    fn goal_in_the_way(&self, lesson: &Lesson, world: &World) -> Option<String> {
+        let play = |lines: &[String]| {
+            let mut forked = ForkedLesson::new(lesson, self, world);
+            for line in lines {
+                if !forked.run(line) || forked.progress.passed || forked.progress.has_missed_goal(lesson) {
+                    break;
+                }
+            }
+            forked.progress
+        };
+        let solutions = Vec::from_iter(lesson.scripts.iter().filter(|it| it.fails.is_none()).map(|it| &it.lines[..]));
+
+        let mut broken = None;
+        for lines in &solutions {
+            let ended = play(lines);
+            broken = Some(ended.goals(lesson).into_iter().find(|goal| goal.broken && !goal.met && !ended.passed)?);
+        }
+        // The learner may have made the first moves of a solution already.
+        let mut rests = solutions.iter().flat_map(|lines| {
+            (1..lines.len()).filter(|at| line::is_action(&lines[at - 1])).map(|at| &lines[at..])
+        });
+        let goal = broken.filter(|_| !rests.any(|rest| play(rest).passed))?;
+        Some(self.variables(lesson).fill(lesson.words.heading(&format!("goal.{}", goal.name))))
     }
 }
 

@@ -146,7 +146,7 @@ pub(super) fn key(view: &ClusterView, can_edit: bool) -> Html {
             <p>
                 { mark("mp-tile key-1", "Record") }{ mark("mp-tile key-1 is-open", "Not committed") }
                 { mark("mp-gap", "Not replicated here") }
-                { mark("mp-pin is-watermark", "High watermark") }{ mark("mp-pin is-position", "Position") }
+                { mark("mp-pin is-watermark", "High watermark") }
                 { mark("mp-pin is-committed", "Committed offset") }{ mark("mp-pin is-committed is-earlier", "Further back") }
                 { mark("mo-ring", "Time-out") }
                 if has_transactions {

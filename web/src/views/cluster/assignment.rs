@@ -67,7 +67,7 @@ impl MapContext<'_> {
             html! {
                 <p class={classes!("cl-line", self.is_quiet(&it.partition).then_some("is-quiet"), class)} {title}>
                     <b>{ it.partition.to_string() }</b>
-                    if it.committed >= 0 && !self.layout.is_compact { <span>{ format!("committed {},", it.committed) }</span> }
+                    if it.committed >= 0 && !self.layout.is_compact { <span><i class="mp-sign" />{ format!("committed {},", it.committed) }</span> }
                     <span>{ format!("lag {}", count(it.lag())) }</span>
                 </p>
             }

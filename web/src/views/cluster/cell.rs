@@ -173,11 +173,9 @@ impl MapContext<'_> {
             if stable < high_watermark {
                 pins.push(("is-stable", "Last stable offset", stable, stable as f64));
             }
-            if let Some([position, committed]) = self.group_offsets(&replica.name) {
-                pins.extend([
-                    ("is-position", "Consumer's position", position, position as f64),
-                    ("is-committed", "Committed offset", committed, committed as f64),
-                ]);
+            // The group's card has the same sign beside the word "committed".
+            if let Some([_, committed]) = self.group_offsets(&replica.name) {
+                pins.push(("is-committed", "Committed offset", committed, committed as f64));
             }
         }
         let pins = pins.into_iter().filter(|(.., offset, _)| *offset >= 0).map(|(class, name, offset, position)| {

@@ -218,7 +218,12 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
     let replicas = open.map(|open| open.partition.replicas.clone()).unwrap_or_default();
     let callouts: Vec<Callout> = narration.callouts().cloned().collect();
     let subject = if *is_guided { subject::of(props, &groups) } else { None };
-    let shown = sections::shown(props.scene, lesson.is_none(), brokers.len() > replicas.len(), &callouts);
+    let mut shown = sections::shown(props.scene, lesson.is_none(), brokers.len() > replicas.len(), &callouts);
+    let is_incident = snapshot.course.as_ref().is_some_and(|course| course.is_incident);
+    if is_incident {
+        let partitions = headlines.iter().filter(|it| it.partition.name.topic == props.partition.topic).count();
+        sections::keep_evidence(&mut shown, props.scene, quorum::is_quorum_well(view), partitions);
+    }
 
     let is_narrow = width < NARROW_PX;
     let sides_px = if !is_map(props.scene, lesson.is_none()) || !shown.contains(&Section::Consumers) {
@@ -284,6 +289,7 @@ fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
         is_narrow.then_some("is-narrow"),
         layout.is_compact.then_some("is-compact"),
         cx.is_calm().then_some("is-calm"),
+        is_incident.then_some("is-symptom-first"),
         props.ui.follows_vote.then_some("is-voting"),
         cx.subject_group().map(|_| "is-about-group")
     );

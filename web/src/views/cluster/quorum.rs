@@ -17,6 +17,14 @@ use crate::{
 
 impl MapContext<'_> {
     pub(super) fn controllers(&self, has_logs: bool) -> Html {
+        let mut voters: Vec<&NodeView> = model::controllers(self.view).collect();
+        let standbys = voters.len().saturating_sub(1);
+        // A phone needs the height, and pressing the active controller opens all of them.
+        let is_folded = self.is_narrow && self.is_calm() && !has_logs && is_quorum_well(self.view);
+        voters.retain(|node| !is_folded || node.controller.as_ref().is_some_and(|it| it.active.is_some()));
+        // On the map, a controller stands as near to its rack as it can.
+        voters.order_by_key(|node| node.rack.as_ref().filter(|_| !has_logs));
+
         let card = |(node, index): (&NodeView, usize)| {
             let rack = if !has_logs && !self.is_narrow { node.rack.as_ref() } else { None };
             let mut participant = quorum::voter(node, !self.layout.is_compact && rack.is_none());
@@ -24,6 +32,8 @@ impl MapContext<'_> {
             if let Some(VoterCount { count, voters, .. }) = VoterCount::of_ballots(node) {
                 participant.state =
                     format!("{} {}{}", participant.state, "●".repeat(count), "○".repeat(voters.saturating_sub(count)));
+            } else if is_folded && standbys > 0 {
+                participant.state = format!("Active, with {standbys} on standby");
             } else if let Some(rack) = rack {
                 participant.state = format!("{}, rack {rack}", participant.state);
             }
@@ -58,13 +68,10 @@ impl MapContext<'_> {
             }
         };
 
-        // On the map, a controller stands as near to its rack as it can.
-        let mut voters: Vec<&NodeView> = model::controllers(self.view).collect();
-        voters.order_by_key(|node| node.rack.as_ref().filter(|_| !has_logs));
         html! {
             <>
                 { VoterCount::of_available(self.view).filter(|_| has_logs).map(majority) }
-                <div class={if has_logs { "mp-quorum" } else { "mp-voters" }} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
+                <div class={classes!(if has_logs { "mp-quorum" } else { "mp-voters" }, is_folded.then_some("is-folded"))} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
                     { for voters.into_iter().zip(1..).map(card) }
                 </div>
                 if has_logs && self.is_guided && !self.history.ballots().is_empty() { { asides::draw(Aside::Ballots, &self.props.snapshot) } }
@@ -90,6 +97,17 @@ impl MapContext<'_> {
             </>
         }
     }
+}
+
+/// Whether every controller runs and follows the active one, and no link of theirs is faulty.
+pub(super) fn is_quorum_well(view: &ClusterView) -> bool {
+    let active = view.running_controller().map(|node| node.id);
+    let is_well = |node: &NodeView| {
+        node.process == ProcessState::Alive
+            && node.controller.as_ref().is_some_and(|it| it.leader == active && !it.is_observer)
+            && view.links.iter().all(|link| link.a != node.id && link.b != node.id)
+    };
+    active.is_some() && model::controllers(view).all(is_well)
 }
 
 fn voter_description(node: &NodeView) -> String {

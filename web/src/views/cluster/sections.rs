@@ -31,6 +31,9 @@ pub(super) enum Section {
     System,
 }
 
+/// With more partitions, the log of one would push the lag of the others out of view.
+const FEW_PARTITIONS: usize = 3;
+
 /// The sections around the board.
 pub(super) const AROUND: [Section; 3] = [Controllers, Producers, Consumers];
 
@@ -76,6 +79,17 @@ pub(super) fn shown(
         }
     }
     shown
+}
+
+/// Reduces an incident's sections to its symptom and its suspects. Each broker then appears once.
+pub(super) fn keep_evidence(shown: &mut Vec<Section>, scene: Option<Scene>, is_quorum_well: bool, partitions: usize) {
+    let has_brokers = shown.contains(&Brokers);
+    shown.retain(|section| match section {
+        Controllers => scene.is_none() || !is_quorum_well,
+        Replicas => !has_brokers,
+        Logs => scene != Some(Scene::Group) || partitions <= FEW_PARTITIONS,
+        _ => true,
+    });
 }
 
 /// Returns the sections that can have the part of `callout`, the best first.

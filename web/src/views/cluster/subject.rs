@@ -38,13 +38,14 @@ impl MapContext<'_> {
         self.groups.iter().find(|group| group.id == *id)
     }
 
-    /// Whether the map leaves out what is routine, such as a timer that heartbeats keep renewing.
+    /// Whether the map leaves out what is routine, such as the wires of heartbeats.
     pub(super) fn is_calm(&self) -> bool {
         self.is_guided && !self.props.ui.shows_all
     }
 
+    /// Whether `timer` is drawn. One that heartbeats keep renewing would look like a sign that the page is loading.
     pub(super) fn shows_timer(&self, timer: &Timer) -> bool {
-        timer.is_overdue || !self.is_calm()
+        timer.is_overdue || self.props.ui.shows_all
     }
 
     pub(super) fn is_subject(&self, partition: &TopicPartition) -> bool {
