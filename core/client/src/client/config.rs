@@ -96,9 +96,11 @@ pub struct ProducerConfig {
     pub reconnect_backoff_max_ms: u64,
     pub socket_connection_setup_timeout_ms: u64,
     pub metadata_max_age_ms: u64,
-    /// Whether metadata requests auto-create missing topics. Kafka's producer always allows this. The simulator
-    /// disables it, because auto-creation would race with the admin client and could change the partition count.
+    /// Whether metadata requests auto-create missing topics. Kafka's producer always allows this.
     pub allow_auto_topic_creation: bool,
+    /// The time before which they do not, because the simulator's admin client is still creating the scenario's topics.
+    #[doc(hidden)]
+    pub auto_creation_from_ms: u64,
     /// Whether a simulated application ends its transactions only on command, instead of after `transaction_ms`.
     pub manual_transactions: bool,
     /// The longest that a simulated application's `send()`, `commitTransaction()` or `abortTransaction()` blocks.
@@ -145,6 +147,7 @@ impl Default for ProducerConfig {
             socket_connection_setup_timeout_ms: 10_000,
             metadata_max_age_ms: 300_000,
             allow_auto_topic_creation: true,
+            auto_creation_from_ms: 0,
             manual_transactions: false,
             max_block_ms: MAX_BLOCK_MS,
             metrics_sample_window_ms: 30_000,
@@ -249,6 +252,9 @@ pub struct ConsumerConfig {
     pub socket_connection_setup_timeout_ms: u64,
     pub metadata_max_age_ms: u64,
     pub allow_auto_topic_creation: bool,
+    /// As [`ProducerConfig::auto_creation_from_ms`].
+    #[doc(hidden)]
+    pub auto_creation_from_ms: u64,
     /// The consumer sends no Fetch requests while at least this many fetched records are waiting for `poll()` to return
     /// them.
     pub max_buffered_records: usize,
@@ -298,6 +304,7 @@ impl Default for ConsumerConfig {
             socket_connection_setup_timeout_ms: 10_000,
             metadata_max_age_ms: 300_000,
             allow_auto_topic_creation: true,
+            auto_creation_from_ms: 0,
             max_buffered_records: 100_000,
             application: None,
             metrics_sample_window_ms: 30_000,
@@ -343,7 +350,7 @@ impl ConsumerConfig {
             max_age_ms: self.metadata_max_age_ms,
             retry_backoff_ms: self.retry_backoff_ms,
             retry_backoff_max_ms: self.retry_backoff_max_ms,
-            allow_auto_topic_creation: self.allow_auto_topic_creation,
+            auto_creation_from_ms: self.allow_auto_topic_creation.then_some(self.auto_creation_from_ms),
         }
     }
 }

@@ -22,7 +22,8 @@ pub(super) struct MetadataSettings {
     pub(super) max_age_ms: u64,
     pub(super) retry_backoff_ms: u64,
     pub(super) retry_backoff_max_ms: u64,
-    pub(super) allow_auto_topic_creation: bool,
+    /// The time from which a request creates the topics that are missing, if any does.
+    pub(super) auto_creation_from_ms: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -182,7 +183,7 @@ impl Metadata {
         let topic = |name: &String| MetadataRequestTopic { name: Some(name.clone()), topic_id: Uuid::ZERO };
         let request = MetadataRequest {
             topics: (!self.needs_all_topics()).then(|| self.topics.keys().map(topic).collect()),
-            allow_auto_topic_creation: self.settings.allow_auto_topic_creation,
+            allow_auto_topic_creation: self.settings.auto_creation_from_ms.is_some_and(|from| now >= from),
             ..MetadataRequest::default()
         };
         (self.is_in_flight, self.stale) = (true, false);

@@ -177,7 +177,9 @@ impl Differences {
         let Some(offset) = first_other_record(left, right) else { return };
         let record = |replica: &ReplicaView| {
             let record = replica.tail.iter().find(|record| record.offset == offset);
-            record.map_or_else(String::new, |r| format!("{} = {}", r.key.as_deref().unwrap_or("no key"), r.value))
+            record.map_or_else(String::new, |r| {
+                format!("{} = {}", readable(r.key.as_deref().unwrap_or("no key")), readable(&r.value))
+            })
         };
         let subject = format!("{partition}, offset {offset}");
         self.add(&subject, "first record that differs", record(left), record(right));
@@ -216,6 +218,11 @@ fn first_other_record(left: &ReplicaView, right: &ReplicaView) -> Option<i64> {
 fn list(nodes: &[NodeId]) -> String {
     let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
     format!("{{{}}}", nodes.join(", "))
+}
+
+/// Returns a record's key or value, unless it is binary.
+fn readable(text: &str) -> &str {
+    if text.contains(|c: char| c.is_control() || c == char::REPLACEMENT_CHARACTER) { "(binary)" } else { text }
 }
 
 #[cfg(test)]

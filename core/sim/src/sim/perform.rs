@@ -11,6 +11,7 @@ use lab_common::{
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::config::table::{self, Scope};
+use lab_runtime::trace::Names;
 use lab_runtime::{
     command::{AdminCommand, Command, ConsumerCommand},
     machine::{Input, Time},
@@ -279,10 +280,15 @@ impl World {
         is_server.then_some(ix).ok_or_else(|| format!("{node} is a client, not a node of the cluster"))
     }
 
+    /// Returns the name by which the picture knows the node or client `id`.
+    fn name_of(&self, id: NodeId) -> String {
+        self.view().name(id)
+    }
+
     fn kill(&mut self, id: NodeId, power: bool) -> Result<(), String> {
         let ix = self.require_node(id)?;
         if self.nodes[ix].process.is_none() {
-            return Err(format!("node {id} is already down"));
+            return Err(format!("{} is already down", self.name_of(id)));
         }
         let event = self.record_event(ix, None, || if power { EventKind::PowerLost } else { EventKind::Killed });
         self.end_process(ix, event);
@@ -316,8 +322,8 @@ impl World {
 
     fn request_shutdown(&mut self, id: NodeId, ix: NodeIndex) -> Result<(), String> {
         match self.nodes[ix].state {
-            ProcessState::Down => return Err(format!("node {id} is already down")),
-            ProcessState::Stopping => return Err(format!("node {id} is already stopping")),
+            ProcessState::Down => return Err(format!("{} is already down", self.name_of(id))),
+            ProcessState::Stopping => return Err(format!("{} is already stopping", self.name_of(id))),
             ProcessState::Alive | ProcessState::Paused => {}
         }
         let event = self.record_event(ix, None, || EventKind::StopAsked);
@@ -337,10 +343,13 @@ impl World {
     fn start(&mut self, id: NodeId) -> Result<(), String> {
         let ix = self.require_node(id)?;
         if self.nodes[ix].process.is_some() {
-            return Err(format!("node {id} is already running"));
+            return Err(format!("{} is already running", self.name_of(id)));
         }
         if self.scenario.is_surplus_task(id) {
-            return Err(format!("node {id} is a task that its connector does not run; raise a sink's tasks.max"));
+            return Err(format!(
+                "{} is a task that its connector does not run; raise a sink's tasks.max",
+                self.name_of(id)
+            ));
         }
         if self.nodes[ix].has_failed_disk {
             return Err(format!("broker {id} cannot start, because its disk has failed; run disk-replace {id} first"));
@@ -353,8 +362,8 @@ impl World {
     fn pause(&mut self, id: NodeId) -> Result<(), String> {
         let ix = self.require_node(id)?;
         match self.nodes[ix].state {
-            ProcessState::Down => return Err(format!("node {id} is down")),
-            ProcessState::Paused => return Err(format!("node {id} is already paused")),
+            ProcessState::Down => return Err(format!("{} is down", self.name_of(id))),
+            ProcessState::Paused => return Err(format!("{} is already paused", self.name_of(id))),
             ProcessState::Alive | ProcessState::Stopping => {}
         }
         self.save_last_view(ix);
@@ -367,7 +376,7 @@ impl World {
     fn resume(&mut self, id: NodeId) -> Result<(), String> {
         let ix = self.require_node(id)?;
         if self.nodes[ix].state != ProcessState::Paused {
-            return Err(format!("node {id} is not paused"));
+            return Err(format!("{} is not paused", self.name_of(id)));
         }
         self.record_event(ix, None, || EventKind::Resumed);
         let stopping = self.nodes[ix].parked.contains(&Input::Shutdown);
@@ -452,7 +461,7 @@ impl World {
     fn fail_sync(&mut self, node: NodeId, pattern: &str) -> Result<(), String> {
         let ix = self.server(node)?;
         if self.nodes[ix].process.is_none() {
-            return Err(format!("node {node} is down"));
+            return Err(format!("{} is down", self.name_of(node)));
         }
         self.nodes[ix].disk.fail_next_sync(pattern);
         Ok(())
@@ -492,7 +501,7 @@ impl World {
         {
             let ix = self.require_node(receiver)?;
             if self.nodes[ix].process.is_none() {
-                return Err(format!("{topic} cannot take a record, because node {receiver} is down"));
+                return Err(format!("{topic} cannot take a record, because {} is down", self.name_of(receiver)));
             }
             self.dispatch_or_queue(ix, Input::Command(command));
             return Ok(());

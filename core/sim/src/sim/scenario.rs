@@ -82,6 +82,9 @@ pub(super) use self::{
 };
 use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
 
+/// The time in which the admin client creates the scenario's topics. Until then, no other client creates one.
+const SETUP_MS: u64 = 10_000;
+
 /// The port on which the nodes reach a broker. Clients use it too, unless the scenario declares listeners.
 pub(super) const BROKER_PORT: u16 = 9092;
 
@@ -342,12 +345,12 @@ impl Scenario {
     }
 
     /// Returns the configuration for a new producer in this scenario, without adding it. It bootstraps from every
-    /// broker and has Kafka's defaults, except that it does not auto-create topics.
+    /// broker and has Kafka's defaults.
     #[doc(hidden)]
     pub fn producer(&self, id: i32, name: &str) -> ProducerConfig {
         let bootstrap = self.bootstrap();
         let id = NodeId(id);
-        ProducerConfig { id, name: name.into(), bootstrap, allow_auto_topic_creation: false, ..Default::default() }
+        ProducerConfig { id, name: name.into(), bootstrap, auto_creation_from_ms: SETUP_MS, ..Default::default() }
     }
 
     /// Returns the configuration for a new consumer in this scenario, without adding it. It reads the `orders` topic
@@ -360,7 +363,7 @@ impl Scenario {
             bootstrap: self.bootstrap(),
             topics: vec!["orders".into()],
             auto_offset_reset: OffsetReset::Earliest,
-            allow_auto_topic_creation: false,
+            auto_creation_from_ms: SETUP_MS,
             // As in Java, fetch nothing more while records are waiting for a poll.
             max_buffered_records: 1,
             application: Some(PollingConfig::default()),

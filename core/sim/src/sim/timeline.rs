@@ -14,11 +14,7 @@ use lab_runtime::{
 };
 
 pub use self::stored::StoredBranches;
-use super::{
-    Scenario, Session, World,
-    what_if::{override_in_actions, with_setting},
-    world::RetainedHistory,
-};
+use super::{Scenario, Session, World, what_if::with_setting, world::RetainedHistory};
 
 /// The simulated time between keyframes, the snapshots of the simulation from which a rewind replays. Keyframes can end
 /// up further apart, because the timeline drops some once it holds too many.
@@ -149,7 +145,7 @@ impl Timeline {
         let (frames, memory) = (&self.keyframes[self.current], &self.memories[self.current]);
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
         let nearest = before(at);
-        let is_remembered = memory.events.first() < frames[nearest].events.len();
+        let is_remembered = (memory.events.first() + 1..=memory.events.len()).contains(&frames[nearest].events.len());
         let start = if is_remembered { nearest } else { before(Time(at.0.saturating_sub(REPLAY_MS * 1000))) };
         self.world = (*frames[start]).clone();
         self.world.restore_history(memory);
@@ -179,6 +175,20 @@ impl Timeline {
         Ok(())
     }
 
+    /// Makes `branch` the current one. Only it, the previous one and the run that it is compared with keep their
+    /// snapshots and events. Any other branch is replayed from the last snapshot that it shares with `branch`.
+    fn enter(&mut self, branch: usize) {
+        let previous = std::mem::replace(&mut self.current, branch);
+        let kept = [Some(branch), Some(previous), self.original()];
+        let shared = self.keyframes[branch].clone();
+        for index in (0..self.branches.len()).filter(|index| !kept.contains(&Some(*index))) {
+            let frames = &mut self.keyframes[index];
+            let first = frames[0].clone();
+            frames.retain(|frame| Rc::ptr_eq(frame, &first) || shared.iter().any(|it| Rc::ptr_eq(it, frame)));
+            self.memories[index] = first.retained_history();
+        }
+    }
+
     /// Starts a new branch of history at the current playback position, and switches to it. The parent branch keeps its
     /// later actions and events.
     pub fn fork(&mut self) {
@@ -204,8 +214,7 @@ impl Timeline {
     ///
     /// Fails if the setting is unknown or changes nothing.
     pub fn vary_from_start(&mut self, setting: &str) -> Result<Time, String> {
-        let scenario = with_setting(self.world.scenario(), setting)?;
-        let actions = override_in_actions(self.world.actions(), setting);
+        let (scenario, actions) = with_setting(self.world.scenario(), self.world.actions(), setting)?;
         Ok(self.rerun(scenario, actions, setting.trim().into()))
     }
 
@@ -232,7 +241,7 @@ impl Timeline {
         self.branches.push(Branch { parent, seen: 0, actions, head: Time::ZERO, setting: Some(setting) });
         self.keyframes.push(vec![Rc::new(self.world.clone())]);
         self.memories.push(self.world.retained_history());
-        self.current = self.branches.len() - 1;
+        self.enter(self.branches.len() - 1);
         now
     }
 
@@ -256,7 +265,7 @@ impl Timeline {
         let before = before.cloned().collect();
         self.keyframes.push(before);
         self.memories.push(self.world.retained_history());
-        self.current = self.branches.len() - 1;
+        self.enter(self.branches.len() - 1);
     }
 
     /// Runs the simulation to the next event that satisfies `matches`, such as [`super::visible`] or
@@ -320,7 +329,7 @@ impl Timeline {
     pub fn switch(&mut self, branch: usize, at: Time) -> Result<(), String> {
         let head = self.branches.get(branch).ok_or_else(|| format!("there is no branch {branch}"))?.head;
         self.save_history();
-        self.current = branch;
+        self.enter(branch);
         self.restore(at.min(head));
         self.seek(at.min(head));
         Ok(())

@@ -151,7 +151,7 @@ impl Producer {
             max_age_ms: config.metadata_max_age_ms,
             retry_backoff_ms: config.retry_backoff_ms,
             retry_backoff_max_ms: config.retry_backoff_max_ms,
-            allow_auto_topic_creation: config.allow_auto_topic_creation,
+            auto_creation_from_ms: config.allow_auto_topic_creation.then_some(config.auto_creation_from_ms),
         };
         let mut producer = Self {
             links: Links::new(&config.bootstrap, config.network(), &config.security, rng.fork()),

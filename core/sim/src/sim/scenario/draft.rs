@@ -92,6 +92,13 @@ impl Draft {
     /// Renames the scenario component (such as a topic or client) at index `line`, and ignores a blank `name`. Renaming
     /// a topic also updates the clients and traffic that refer to it.
     pub fn rename(&mut self, line: usize, name: &str) {
+        // Two lines for one topic would merge, and one of them would vanish from the form.
+        let is_taken =
+            |(index, other): (usize, &Line)| index != line && other.kind == "topic" && other.name == name.trim();
+        if self.lines.get(line).is_some_and(|it| it.kind == "topic") && self.lines.iter().enumerate().any(is_taken) {
+            self.wrong = Some(format!("there is already a topic named {}; choose another name", name.trim()));
+            return;
+        }
         // Ignore a field that is temporarily empty during editing.
         let Some(renamed) = self.lines.get_mut(line).filter(|_| !name.trim().is_empty()) else { return };
         let (kind, before) = (renamed.kind, std::mem::replace(&mut renamed.name, name.trim().into()));

@@ -149,7 +149,9 @@ impl Scenario {
         let number = |what: &str| value.parse::<u64>().map_err(|_| format!("{key}={value} is not a number of {what}"));
         let topic = &mut self.topics[topic];
         match key {
-            "partitions" | "rf" if number("them")? == 0 => return Err(format!("{key}=0: write at least 1")),
+            "partitions" | "rf" if number(if key == "rf" { "replicas" } else { "partitions" })? == 0 => {
+                return Err(format!("{key}=0: write at least 1"));
+            }
             "partitions" if number("partitions")? > MAX_TOPIC_PARTITIONS => {
                 return Err(format!("{key}={value}: at most {MAX_TOPIC_PARTITIONS} can be displayed"));
             }

@@ -235,3 +235,24 @@ fn the_same_is_done_in_another_cluster() {
     assert_eq!((branch.actions.len(), t.original(), t.current_branch()), (1, Some(0), 1));
     assert_eq!(Timeline::new(&t.session()).unwrap().world().hash(), t.world().hash());
 }
+
+#[test]
+fn an_old_branch_keeps_no_snapshots_of_its_own_and_replays_to_the_same_state() {
+    let mut timeline = Timeline::new(&Session::new("one-broker", 1)).unwrap();
+    let mut hashes = Vec::new();
+    for _ in 0..6 {
+        let from = timeline.now();
+        timeline.seek(from.plus_ms(12_000));
+        hashes.push((timeline.now(), timeline.world().hash()));
+        timeline.seek(from.plus_ms(6000));
+        timeline.act(&Action::Heal).unwrap();
+    }
+
+    let is_shared = |frame: &Rc<World>| timeline.keyframes[6].iter().any(|it| Rc::ptr_eq(it, frame));
+    assert!(timeline.keyframes[..5].iter().flatten().all(is_shared));
+    for (branch, (at, hash)) in hashes.into_iter().enumerate() {
+        timeline.switch(branch, at).unwrap();
+        assert_eq!(timeline.world().hash(), hash, "branch {branch}");
+        assert!(timeline.world().events().iter().any(|event| event.at.plus_ms(10_000) < at));
+    }
+}

@@ -241,10 +241,10 @@ impl World {
     /// Restores past events and frames that this simulation no longer holds. They are copied from `later`, a history
     /// that was saved later in the same run. Entries newer than the simulation's current state are not copied.
     pub(in crate::sim) fn restore_history(&mut self, later: &RetainedHistory) {
-        if later.events.first() < self.events.first() {
+        if later.events.first() < self.events.first() && later.events.len() >= self.events.len() {
             self.events = later.events.until(self.events.len());
         }
-        if later.frames.first() < self.frames.first() {
+        if later.frames.first() < self.frames.first() && later.frames.len() >= self.frames.len() {
             self.frames = later.frames.until(self.frames.len());
         }
     }

@@ -83,7 +83,7 @@ impl World {
     /// Returns the address from which node `ix` connects.
     pub(super) fn peer_address(&self, ix: NodeIndex) -> String {
         let node = &self.nodes[ix];
-        let is_client = self.scenario.security.has_listeners() && !node.role.kind().is_server();
+        let is_client = !node.role.kind().is_server();
         if is_client { format!("client-{}:50000", node.id) } else { node.endpoint.to_string() }
     }
 
