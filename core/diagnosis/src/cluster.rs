@@ -147,3 +147,8 @@ fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
     found.order_by(|a, b| a.partition.name.cmp(&b.partition.name));
     found
 }
+
+/// Unknown producers are assumed to use the default, which is `acks=all` (KIP-679).
+pub(crate) fn uses_acks_all(view: &ClusterView) -> bool {
+    view.writers().next().is_none() || view.writers().any(|it| !["0", "1"].contains(&it.acks.as_str()))
+}

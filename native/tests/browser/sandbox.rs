@@ -96,7 +96,7 @@ async fn a_rack_outage_is_named_with_its_cause() {
     page.press_button("Switch off rack b").await;
     page.act("wait 20s").await;
     let health = text_of(&page, "status", "Cluster health").await;
-    assert!(health.starts_with("Writes with acks=all are rejected on orders-1"), "{health}");
+    assert!(health.starts_with("Writes with acks=all cannot succeed on orders-1"), "{health}");
     assert_clean(&page, "rack b is off").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;

@@ -71,9 +71,10 @@ pub fn suggest(
     repairs.retain(is_possible);
 
     let mut moves = Vec::from_iter(skip.or_else(|| waits::until_rejected(&situation)));
-    moves.extend(follow_ups::second_kill(&situation).filter(|_| repairs.len() == 1));
-    moves.extend(follow_ups::isolation(&situation).filter(|_| repairs.is_empty()));
-    moves.extend(repairs);
+    let mut faults = Vec::from_iter(follow_ups::second_kill(&situation).filter(|_| repairs.len() == 1));
+    faults.extend(follow_ups::isolation(&situation).filter(|_| repairs.is_empty()));
+    // On a real cluster, a fault that becomes possible later must not take the place of the repair under the pointer.
+    moves.extend(if is_real { [repairs, faults] } else { [faults, repairs] }.concat());
     moves.extend(follow_ups::acks_all(&situation));
     moves.extend(pace::remedies(&situation));
     moves.retain(is_possible);

@@ -86,7 +86,11 @@ fn disks(situation: &Situation<'_>, view: &NodeView) -> Option<Move> {
     }
 
     if let Some(free) = full.into_values().flatten().next() {
-        return Some(Move::new(&format!("Free space on node {node}"), "Appends can succeed again.", vec![free]));
+        return Some(Move::new(
+            &format!("Free space on {}", situation.view.name(node)),
+            "Appends can succeed again.",
+            vec![free],
+        ));
     }
     if failed.is_empty() {
         return None;

@@ -14,7 +14,7 @@ use super::{
     facts::{Fact, NarrativeFacts},
 };
 use crate::cluster::{
-    brokers, has_majority, headlines, is_cut, is_internal, is_running, runs, serves, silent_follower,
+    brokers, has_majority, headlines, is_cut, is_internal, is_running, runs, serves, silent_follower, uses_acks_all,
 };
 
 pub(super) struct Blockage {
@@ -128,7 +128,9 @@ impl Blockage {
                 format!("Writes to {partition} are blocked: it is offline until an eligible replica returns.")
             }
             Reason::BelowMinIsr(min) => {
-                format!("Writes with acks=all are rejected: the ISR of {partition} is below min.insync.replicas={min}.")
+                format!(
+                    "Writes with acks=all cannot succeed: the ISR of {partition} is below min.insync.replicas={min}."
+                )
             }
             Reason::NoMajority { silent } if serves(view, silent) => {
                 format!("Writes to {partition} are blocked: the controllers need a majority to change its ISR.")
@@ -165,9 +167,4 @@ fn without_majority(view: &ClusterView, partition: &PartitionView) -> Option<Rea
     let logs = brokers(view).filter(|(node, _)| runs(node)).filter_map(|(_, it)| it.replica(&partition.name));
     let leader = logs.max_by_key(|it| it.leader_epoch).map_or(partition.leader, |it| it.leader);
     (leader >= 0).then_some(Reason::NoMajority { silent: NodeId(leader) })
-}
-
-/// Unknown producers are assumed to use the default, which is `acks=all` (KIP-679).
-fn uses_acks_all(view: &ClusterView) -> bool {
-    view.writers().next().is_none() || view.writers().any(|it| !["0", "1"].contains(&it.acks.as_str()))
 }

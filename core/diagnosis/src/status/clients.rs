@@ -110,7 +110,11 @@ fn blocked(view: &ClusterView, producer: &ProducerView) -> Option<Health> {
     };
     let waiting = count(producer.waiting as usize, "unacknowledged record");
     let symptom = format!("Producer {} {state}", producer.name);
-    Some(Health::new(Problem::ProducerWaiting, level, symptom, format!("it holds {waiting}")))
+    let topic = &oldest.name.topic;
+    let is_missing =
+        view.running_controller().is_some() && view.headline().iter().all(|it| it.partition.name.topic != *topic);
+    let cause = if is_missing { format!("the topic {topic} does not exist") } else { format!("it holds {waiting}") };
+    Some(Health::new(Problem::ProducerWaiting, level, symptom, cause))
 }
 
 fn hanging_transaction(view: &ClusterView, headline: &Headline, events: &[Event]) -> Option<Health> {

@@ -44,6 +44,9 @@ fn dead_member(view: &ClusterView, group: &GroupView) -> Option<Health> {
 }
 
 fn rebalance(view: &ClusterView, group: &GroupView) -> Option<Health> {
+    if let Some(health) = static_return(view, group) {
+        return Some(health);
+    }
     let late = group.members.iter().filter(|member| !member.awaiting_join).map(|member| member.client_id.as_str());
     let cause = match (group.state, &late.collect::<Vec<_>>()[..]) {
         (GroupState::PreparingRebalance, []) => "the coordinator is waiting for more members".to_owned(),
@@ -55,8 +58,22 @@ fn rebalance(view: &ClusterView, group: &GroupView) -> Option<Health> {
     Some(Health::new(Problem::Rebalance, Level::Outage, format!("Group {} is rebalancing", group.id), cause))
 }
 
+/// Reports a static member that is taking its partitions back, which needs no rebalance (KIP-345).
+fn static_return(view: &ClusterView, group: &GroupView) -> Option<Health> {
+    let is_stable = group.state == GroupState::Stable && group.group_type != GroupType::Streams;
+    let consumer = unaware(view, group).filter(|_| is_stable)?;
+    group.members.iter().find(|it| consumer.member_id.as_ref() == Some(&it.id))?.instance_id.as_ref()?;
+
+    let symptom = format!("Group {} is not reading every partition", group.id);
+    let cause = format!("{} is waiting for its assignment", view.name(consumer.id));
+    Some(Health::new(Problem::Rebalance, Level::Degraded, symptom, cause))
+}
+
 /// A rebalance of a consumer group is no outage, because it pauses only the partitions that move (KIP-848).
 fn reconciliation(view: &ClusterView, group: &GroupView) -> Option<Health> {
+    if let Some(health) = static_return(view, group) {
+        return Some(health);
+    }
     let cause =
         reconciliation::group_status(group, |member| member.client_id.clone()).or_else(|| handover(view, group))?;
     Some(Health::new(Problem::Rebalance, Level::Degraded, format!("Group {} is rebalancing", group.id), cause))

@@ -190,9 +190,18 @@ impl Cluster<'_> {
         )
     }
 
+    /// Describes a high watermark that cannot advance. Without a producer that waits for it, only consumers notice.
+    fn stall(&self, fate: &str) -> String {
+        if crate::cluster::uses_acks_all(self.view) {
+            format!("Writes with acks=all {fate}")
+        } else {
+            "New records cannot be read".into()
+        }
+    }
+
     fn under_min_isr(&self) -> Option<Health> {
         let (first, others) = self.affected(is_under_min)?;
-        let symptom = format!("Writes with acks=all are rejected on {}", names(first, others));
+        let symptom = format!("{} on {}", self.stall("cannot succeed"), names(first, others));
         let cause = format!("{} in sync, min.insync.replicas={}", first.isr.len(), first.min_insync_replicas);
         Some(Health {
             culprit: self.missing_replica(first),
@@ -203,7 +212,7 @@ impl Cluster<'_> {
     fn waiting_for_follower(&self) -> Option<Health> {
         let (first, others) = self.affected(|partition| silent_follower(self.view, partition).is_some())?;
         let follower = silent_follower(self.view, first)?;
-        let symptom = format!("Writes with acks=all are waiting on {}", names(first, others));
+        let symptom = format!("{} on {}", self.stall("are waiting"), names(first, others));
         let leader = NodeId(first.leader);
         let (silent, cause) = match self.runs(follower) && fenced_in_ms(self.view, leader).is_some() {
             true => (leader, format!("broker {leader} reaches neither broker {follower} nor the controller")),

@@ -46,7 +46,7 @@ fn a_failover_is_drawn_and_told() {
     assert!(lesson.contains("'produce orders key=ana value=\"green tea\"'"), "{lesson}");
     assert!(words.starts_with("# Kill broker 1") && words.contains("fenced"), "{words}");
     assert!(words.contains("## step.part-2: Start broker 1\n"), "{words}");
-    assert_eq!(skipped, ["`kill 1` at 6000 ms: node 1 is already down"]);
+    assert_eq!(skipped, ["`kill 1` at 6000 ms: broker 1 is already down"]);
 }
 
 #[test]

@@ -177,7 +177,17 @@ impl NarrativeWriter<'_> {
                 ConsumerCommand::Seek { partition, to: OffsetReset::Earliest } => {
                     (consumer, "made", format!(" read {partition} from its beginning"))
                 }
-                _ => (consumer, "made", format!(" {}", command.words().join(" "))),
+                ConsumerCommand::Seek { partition, to: OffsetReset::Offset(offset) } => {
+                    (consumer, "made", format!(" read {partition} from offset {offset}"))
+                }
+                ConsumerCommand::Seek { partition, to: OffsetReset::Latest } => {
+                    (consumer, "made", format!(" skip to the end of {partition}"))
+                }
+                ConsumerCommand::Seek { partition, .. } => {
+                    (consumer, "moved", format!(" to another offset of {partition}"))
+                }
+                ConsumerCommand::PausePartition { partition } => (consumer, "made", format!(" pause {partition}")),
+                ConsumerCommand::ResumePartition { partition } => (consumer, "made", format!(" resume {partition}")),
             },
             Action::SlowDisk { node, ms } => (node, "slowed each fsync of", format!(" by {ms} ms")),
             Action::FailSync { node, .. } => (node, "made an fsync of", " fail".into()),

@@ -39,7 +39,14 @@ impl NarrativeWriter<'_> {
 
         // The controller acts only when the broker session expires (KIP-631). An isolated leader still serves acks=1.
         let is_isolated = self.narrative.actions.iter().any(|it| matches!(it.kind, EventKind::LinkCut { .. }));
-        let writes = if leads && !is_isolated { "Writes" } else { "Writes with acks=all" };
+        let has_acks_all = crate::cluster::uses_acks_all(self.view);
+        let writes = if leads && !is_isolated {
+            "Writes"
+        } else if has_acks_all {
+            "Writes with acks=all"
+        } else {
+            "Consumers"
+        };
         let is_pause = self.narrative.actions.iter().all(|it| matches!(it.kind, EventKind::Paused));
         let text = if is_pause {
             format!("{writes} wait until the pause ends or the broker session expires.")
@@ -52,7 +59,7 @@ impl NarrativeWriter<'_> {
         let at = self.narrative.began.plus_ms(READING_MS);
         let is_waiting =
             self.narrative.repaired.is_none_or(|it| it > at) && self.all(Effect::Fenced).all(|it| it.event.at > at);
-        if leads && follows && is_waiting && at <= self.view.at && self.is_latest_action(at) {
+        if leads && follows && has_acks_all && is_waiting && at <= self.view.at && self.is_latest_action(at) {
             steps.push(step(at, format!("With acks=all, other partitions stall too: {subject} still in their ISR.")));
         }
         steps
@@ -142,8 +149,11 @@ impl NarrativeWriter<'_> {
         let cut = self.cut_followers();
         let (partition, follower) = cut.first()?;
         let partitions = words::partitions(&words::distinct(&mut cut.iter().map(|(it, _)| *it)), 1);
-        let text =
-            format!("Writes to {partitions} with acks=all wait for the ISR to shrink (replica.lag.time.max.ms).");
+        let waiting = match crate::cluster::uses_acks_all(self.view) {
+            true => format!("Writes to {partitions} with acks=all"),
+            false => format!("Consumers of {partitions}"),
+        };
+        let text = format!("{waiting} wait for the ISR to shrink (replica.lag.time.max.ms).");
         Some(Step {
             at: self.narrative.began,
             event: None,

@@ -89,7 +89,7 @@ fn a_pause_without_a_rebalance_is_not_blamed_for_the_repeats_after_a_crash() {
 #[test]
 fn blocked_writes_stay_in_view_until_they_resume() {
     for (fault, ending, repair) in [
-        ("kill:2 12s kill:3 70s", "Writes with acks=all are rejected: * min.insync.replicas=2.", "start:3 3s"),
+        ("kill:2 12s kill:3 70s", "Writes with acks=all cannot succeed: * min.insync.replicas=2.", "start:3 3s"),
         ("kill:1 kill:2 kill:3 15s", "Writes to * it is offline *", "start:1 start:2 start:3 15s"),
         ("kill:101 kill:102 5s kill:1 5s", "Writes to * need a majority to fence broker 1.", "start:101 15s"),
         ("cut:P1:1 10s", "The records of P1 for orders-0 wait*", "heal 2s"),

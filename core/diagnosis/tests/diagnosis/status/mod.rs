@@ -9,3 +9,4 @@ mod harms;
 mod moves;
 mod presets;
 mod servers;
+mod truth;
