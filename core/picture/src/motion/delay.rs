@@ -86,7 +86,7 @@ impl Delay {
         if let Some(report) = self.reports.front().filter(|report| self.assigned_at < report.at && report.at <= time) {
             self.assigned_at = report.at;
             // A node's part of a report is older than the report.
-            self.observed.retain(|event| report.at.ms_since(event.at) < USUAL_DELAY_MS);
+            self.observed.retain(|event| report.at.ms_since(event.at) < USUAL_DELAY_MS || is_unreported(event, report));
             scheduler.activity.observe_assignments(report).into_iter().for_each(|shift| scheduler.slide(shift, HOP_MS));
         }
         self.screen
@@ -108,8 +108,15 @@ impl Delay {
             EventKind::Appended { partition, base_offset, last_offset, leader_epoch, .. } => {
                 let log = replica(view, event.node, partition)?;
                 if log.log_end_offset == *base_offset && log.leader_epoch <= *leader_epoch {
-                    let mut later = self.reports.iter().filter_map(|report| report.replica(event.node, partition));
-                    let tail = later.find(|log| log.log_end_offset > *last_offset).map_or(&[][..], |log| &log.tail);
+                    // A broker that has died reports nothing more, but its followers have the same records (KIP-101).
+                    let logs = self
+                        .reports
+                        .iter()
+                        .flat_map(|it| it.nodes.iter().filter_map(|node| it.replica(node.id, partition)));
+                    let has_batch = |tail: &&[RecordView]| {
+                        tail.iter().any(|it| (it.offset, it.epoch) == (*last_offset, *leader_epoch))
+                    };
+                    let tail = logs.map(|log| &log.tail[..]).find(has_batch).unwrap_or_default();
                     log.tail
                         .extend(tail.iter().filter(|it| (*base_offset..=*last_offset).contains(&it.offset)).cloned());
                     log.log_end_offset = last_offset + 1;
@@ -151,6 +158,19 @@ impl Delay {
             _ => apply_to_controller(view, event)?,
         }
         Some(())
+    }
+}
+
+/// Whether `event` has changed a log, and `report` lacks that. A killed broker's last events are never reported.
+fn is_unreported(event: &Event, report: &ClusterView) -> bool {
+    match &event.kind {
+        EventKind::Appended { partition, last_offset, leader_epoch, .. } => report
+            .replica(event.node, partition)
+            .is_some_and(|log| log.log_end_offset <= *last_offset && log.leader_epoch <= *leader_epoch),
+        EventKind::HighWatermark { partition, to, as_leader: true, .. } => {
+            report.replica(event.node, partition).is_some_and(|log| log.is_leader && log.high_watermark < *to)
+        }
+        _ => false,
     }
 }
 

@@ -9,7 +9,6 @@ use std::{
 use bytes::Bytes;
 
 use lab_common::{id::EventId, sorted::SortedMap};
-use lab_picture::motion::MAX_DELAY_MS;
 use lab_runtime::{
     live::{Assembly, ClientMessage, LiveRequest, ServerMessage, add_clients},
     machine::Time,
@@ -17,8 +16,13 @@ use lab_runtime::{
     view::{Action, ClusterView, FrameView, TerminalCommand},
 };
 
-use super::Ability;
+use super::{Ability, backlog::Backlog};
 
+/// The most by which the cluster's clock runs on after a report. Any further, and the healthy nodes' sessions would seem
+/// to expire while the page is merely busy.
+const MAX_UNREPORTED_MS: u64 = 600;
+/// The time within which a second press on a node's button is taken for a double click.
+const DOUBLE_CLICK_MS: f64 = 700.0;
 /// The maximum number of events retained from a live cluster.
 const MAX_EVENTS: usize = 20_000;
 /// The time for which `lab.view()` lists a request or response as in flight. The real transfer takes only microseconds.
@@ -72,6 +76,9 @@ struct LiveConnection {
     next_id: u64,
     /// Whether the user has left the cluster's page, perhaps before the socket was opened.
     is_closed: bool,
+    backlog: Backlog,
+    /// The latest action on a process, with the page's time.
+    latest: Option<(Action, f64)>,
 }
 
 /// A callback that receives the result of an action.
@@ -112,10 +119,7 @@ impl Live {
     pub fn detach(&self) {
         let mut shared = self.shared.borrow_mut();
         shared.state.connected = false;
-        shared
-            .state
-            .error
-            .get_or_insert("The connection to the cluster was closed. Reload the page to reconnect.".into());
+        shared.state.error.get_or_insert("The cluster has stopped. The page reconnects when it returns.".into());
         shared.socket = None;
         let waiting = std::mem::take(&mut shared.waiting);
         drop(shared);
@@ -180,6 +184,17 @@ impl Live {
         self.shared.borrow().now((self.unix_ms)())
     }
 
+    /// Returns the milliseconds by which the real cluster is ahead of `time`.
+    pub(crate) fn ms_ahead_of(&self, time: Time) -> u64 {
+        self.shared.borrow().backlog.present((self.unix_ms)()).ms_since(time)
+    }
+
+    /// Whether the page should draw nothing now, so that it can read the messages that have piled up.
+    pub(crate) fn should_skip(&self) -> bool {
+        let mut shared = self.shared.borrow_mut();
+        shared.state.connected && shared.backlog.should_skip((self.unix_ms)())
+    }
+
     /// Returns the raw bytes of the request or response whose `Sent` event has this `id`, if they are cached. Otherwise
     /// requests them from the server and returns `None`. The page is notified to render again when they arrive.
     pub(crate) fn frame(&self, id: EventId) -> Option<Bytes> {
@@ -212,7 +227,16 @@ impl Live {
 
     /// Sends the action. A rejection is reported later by [`Self::take_rejections`].
     pub(crate) fn act(&mut self, action: &Action) -> Result<(), String> {
-        self.shared.borrow_mut().send(request_for(action)?).map(|_| ())
+        let mut shared = self.shared.borrow_mut();
+        let now_ms = (self.unix_ms)();
+        if matches!(action, Action::Kill { .. } | Action::Stop { .. } | Action::Start { .. })
+            && let Some((before, at_ms)) = shared.latest.replace((action.clone(), now_ms))
+            && before == *action
+            && now_ms - at_ms < DOUBLE_CLICK_MS
+        {
+            return Ok(());
+        }
+        shared.send(request_for(action)?).map(|_| ())
     }
 
     /// Sends a user's action, such as killing a broker, to the real cluster. Calls `done` with the server's result when
@@ -253,7 +277,7 @@ impl LiveConnection {
     fn now(&self, unix_ms: f64) -> Time {
         let at = self.view.view().at;
         match self.clock {
-            Some((then, clock_ms)) => at.max(then.plus_ms(MAX_DELAY_MS.min((unix_ms - clock_ms) as u64))),
+            Some((then, clock_ms)) => at.max(then.plus_ms(MAX_UNREPORTED_MS.min((unix_ms - clock_ms) as u64))),
             None => at,
         }
     }
@@ -277,6 +301,7 @@ impl LiveConnection {
             ServerMessage::Bootstrap { bootstrap } => self.state.bootstrap = bootstrap,
             ServerMessage::Update(update) => {
                 self.clock = Some((update.at, unix_ms));
+                self.backlog.note(update.at, unix_ms);
                 if let Err(problem) = self.view.apply(*update) {
                     self.state.error = Some(format!("{problem}. Reload the page."));
                 }

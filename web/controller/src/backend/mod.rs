@@ -1,6 +1,7 @@
 //! The source of views and events, and the target of actions. This is the only module that refers to the simulator or
 //! to a live cluster's messages.
 
+mod backlog;
 mod bench;
 mod live;
 mod secrets;
@@ -102,6 +103,9 @@ pub fn action_label(view: &ClusterView, action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
         Action::Produce { .. } => "produce".into(),
+        Action::Type { line } if line == lab_client::tool::INTERRUPT => "Ctrl+C".into(),
+        Action::Type { line } if line == lab_client::tool::END_OF_INPUT => "Ctrl+D".into(),
+        Action::Type { line } => line.split_whitespace().collect::<Vec<_>>().join(" "),
         other => super::words::with_names(view, &lab_sim::sim::print_action(other)),
     }
 }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use lab_client::tool::is_inspection;
-use lab_common::{id::EventId, text::thousandths};
+use lab_common::{id::EventId, text::tenths};
 use lab_lessons::{
     format::{
         fill::Variables,
@@ -300,7 +300,7 @@ impl Sim {
             Some((_, at)) => {
                 // The parent's actions precede the fork, so name the branch after the first action from the fork on.
                 let own = b.actions.iter().find(|(done, action)| *done >= at && !is_recorded(action));
-                let place = format!("fork {i}, {}", thousandths(at.as_ms()));
+                let place = format!("branch {i}, from {}", tenths(at.as_ms()));
                 let Some(mut own) = own.map_or(Some("no actions yet".into()), |(_, action)| label(action)) else {
                     return place;
                 };

@@ -11,7 +11,7 @@ use lab_picture::{
 use lab_runtime::{machine::Time, trace::Event, view::ClusterView};
 
 use super::{Lab, OpenLessonView, State, course::OpenLesson, quiz::Quiz, run_until};
-use crate::model;
+use crate::{backend::Backend, model};
 
 /// The wall-clock time between two snapshots while nothing departs or arrives. Countdowns show tenths of a second.
 const INTERVAL_MS: f64 = 100.0;
@@ -48,6 +48,9 @@ impl Lab {
         if !self.is_live() && !self.read(|state| state.playback.is_playing()) {
             return;
         }
+        if self.is_catching_up() {
+            return;
+        }
         let is_replaying = self.read(|state| state.playback.is_replaying(&state.backend));
         if self.fast_forward(if is_replaying { run_until::REPLAY_FRAME_MS } else { run_until::FRAME_MS }) {
             return;
@@ -63,6 +66,11 @@ impl Lab {
             self.publish();
         }
         result.unwrap_or_else(|why| self.notify_error(why));
+    }
+
+    /// Whether a real cluster's messages have piled up, so that drawing would only keep the page in the past.
+    pub(super) fn is_catching_up(&self) -> bool {
+        self.read(|state| matches!(&state.backend, Backend::Live(live) if live.should_skip()))
     }
 
     /// Continues a fast-forward, which runs the simulation at full speed until a target time or condition. Spends at
@@ -153,7 +161,8 @@ impl State {
         Some(match self.course.as_ref().and_then(OpenLesson::step_pace) {
             Some(pace) => pace?.label(speed),
             None if self.is_delayed() => {
-                let text = format!("{} behind", tenths(self.backend.now().ms_since(frame.time) + 50));
+                let behind_ms = if let Backend::Live(live) = &self.backend { live.ms_ahead_of(frame.time) } else { 0 };
+                let text = format!("{} behind", tenths(behind_ms + 50));
                 PaceLabel { text, ..frame.pace.label(1.0) }
             }
             None if self.is_real() => Pace::RealTime.label(1.0),
