@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
-use gloo::timers::callback::Timeout;
+use gloo::{
+    events::EventListener,
+    timers::callback::{Interval, Timeout},
+};
 use lab_common::{id::TopicPartition, sorted::SortedSet};
 use lab_lessons::{course::Entry, format::scene::Scene};
 use wasm_bindgen::JsCast;
@@ -14,7 +17,9 @@ use crate::{
     base::{
         frames::Frames,
         hooks::{use_fragment, use_keys, use_title},
-        route::{Browse, Document, SANDBOX, Section, release_notice, split_release, with_current_names},
+        route::{
+            Browse, Document, SANDBOX, Section, release_notice, split_partition, split_release, with_current_names,
+        },
     },
     pages::{
         bridge,
@@ -29,6 +34,7 @@ use crate::{
         site::{DocumentPage, Title},
     },
     state::{
+        browse::api,
         context::{Handles, Marked},
         driver,
         lab::{Lab, Notification, Snapshot},
@@ -41,10 +47,19 @@ use crate::{
 
 /// How long a notification stays visible.
 const NOTIFICATION_MS: u32 = 9000;
+const RECONNECT_MS: u32 = 1500;
 
 #[component]
 pub(crate) fn App() -> Html {
     let address = use_fragment(fragment);
+    use_effect_with((), |()| {
+        let preferences = ["(prefers-color-scheme: dark)", "(prefers-reduced-motion: reduce)"];
+        let listeners = preferences.map(|query| {
+            let list = gloo::utils::window().match_media(query).ok()??;
+            Some(EventListener::new(&list, "change", |_| Settings::load().apply()))
+        });
+        move || drop(listeners)
+    });
     if let Some(document) = Document::of(&address) {
         return html! { <WithoutCluster address={address.clone()}><DocumentPage {document} /></WithoutCluster> };
     }
@@ -88,6 +103,7 @@ fn Opening(props: &ClusterProps) -> Html {
         });
     }
     let is_started = use_state(|| false);
+    let connection = use_state(|| 0_u32);
     if !*is_here {
         return html! { <p style="padding:24px" role="status">{ "Loading the lesson …" }</p> };
     }
@@ -95,7 +111,9 @@ fn Opening(props: &ClusterProps) -> Html {
         let stage = Stage::Offered(Callback::from(move |_| is_started.set(true)));
         return html! { <WithoutCluster address={props.address.clone()}><LiveLesson {name} {stage} /></WithoutCluster> };
     }
-    html! { <Cluster address={props.address.clone()} /> }
+    let number = *connection;
+    let onreturn = Callback::from(move |()| connection.set(number + 1));
+    html! { <Cluster key={number} address={props.address.clone()} {onreturn} /> }
 }
 
 /// Returns the lesson that `address` opens on real processes, if it does.
@@ -139,13 +157,17 @@ fn fragment() -> AttrValue {
 #[derive(Properties, PartialEq)]
 struct ClusterProps {
     address: AttrValue,
+    /// Called when a real cluster that had stopped is running again. Its clock and its events begin anew.
+    #[prop_or_default]
+    onreturn: Callback<()>,
 }
 
 #[component]
 fn Cluster(props: &ClusterProps) -> Html {
     let (notification, is_home) = (use_notification(), Section::of(&props.address) == Section::Home);
     let (lab, snapshot) = use_cluster(&props.address, &notification);
-    let ui = use_ui(&snapshot, &lab);
+    let ui = use_ui(&snapshot, &lab, split_partition(&props.address).1);
+    use_return(&snapshot, live_lesson(&props.address).is_none().then(|| props.onreturn.clone()));
     use_title(if is_home { "" } else { subject(&snapshot) });
     use_effect_with(ui.settings.clone(), |settings| {
         settings.apply();
@@ -196,6 +218,22 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
+/// A hook that calls `onreturn` once a real cluster, to which the page has lost its connection, responds again.
+#[hook]
+fn use_return(snapshot: &Snapshot, onreturn: Option<Callback<()>>) {
+    // A page that has never been connected may be a static site, which no cluster will ever be behind.
+    let is_lost = snapshot.live.as_ref().is_some_and(|live| !live.connected && !live.bootstrap.is_empty());
+    use_effect_with(is_lost, move |is_lost| {
+        let probe = onreturn.filter(|_| *is_lost).map(|onreturn| {
+            Interval::new(RECONNECT_MS, move || {
+                let onreturn = onreturn.clone();
+                spawn_local(async move { api::token().await.map(|_| onreturn.emit(())).unwrap_or_default() });
+            })
+        });
+        move || drop(probe)
+    });
+}
+
 /// Returns the name of what the cluster is open for.
 fn subject(snapshot: &Snapshot) -> &str {
     match &snapshot.course {
@@ -210,7 +248,7 @@ fn subject(snapshot: &Snapshot) -> &str {
 /// A hook that holds the page's UI state, such as the scene and the open partition. It switches to another
 /// partition when a topic is created, when a lesson step calls for it, or when the shown one is gone.
 #[hook]
-fn use_ui(snapshot: &Snapshot, lab: &Lab) -> UiHandle {
+fn use_ui(snapshot: &Snapshot, lab: &Lab, followed: Option<TopicPartition>) -> UiHandle {
     let is_sandbox = lab.workspace().address.is_some();
     let round = lab.workspace().round.clone();
     // A shared moment is about what its author did.
@@ -218,7 +256,7 @@ fn use_ui(snapshot: &Snapshot, lab: &Lab) -> UiHandle {
     let preset = if !is_shared { lab.workspace().preset } else { None };
     let first = opening_partition(snapshot);
     let ui = use_reducer(|| {
-        let partition = round.as_ref().and_then(|round| round.partition.clone()).or_else(|| first.clone());
+        let partition = round.as_ref().and_then(|round| round.partition.clone()).or(followed).or_else(|| first.clone());
         let ui = Ui::new(partition.unwrap_or_else(|| TopicPartition::new("orders", 0)));
         let inspecting = round.is_some() || is_sandbox && run::are_tools_open();
         let scene = if !inspecting { preset.and_then(|preset| preset.aspect).map(Scene::from) } else { None };
@@ -303,6 +341,7 @@ fn use_cluster(
         use_memo((), move |()| {
             let unreadable = saved::set_aside_unreadable();
             let (address, release) = split_release(&address);
+            let (address, _) = split_partition(&address);
             let (lab, error) = driver::open(&address);
             let other_release = release.and_then(release_notice);
             let messages: Vec<String> = error.into_iter().chain(unreadable).collect();

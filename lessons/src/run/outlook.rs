@@ -92,7 +92,9 @@ impl Progress {
     pub fn obstacle(&self, lesson: &Lesson, world: &World, unmet_before: &[usize]) -> Option<String> {
         let mut lasting = self.unmet_clauses(lesson);
         if lesson.boss && !self.has_missed_goal(lesson) {
-            return self.goal_in_the_way(lesson, world).map(|goal| format!("Every remaining solution breaks the goal “{goal}”."));
+            return self
+                .goal_in_the_way(lesson, world)
+                .map(|goal| format!("Every remaining solution breaks the goal “{goal}”."));
         }
         // With one false clause there is no choice, and `unmet` describes it.
         if lesson.boss || lasting.len() < 2 {
@@ -158,9 +160,9 @@ impl Progress {
             broken = Some(ended.goals(lesson).into_iter().find(|goal| goal.broken && !goal.met && !ended.passed)?);
         }
         // The learner may have made the first moves of a solution already.
-        let mut rests = solutions.iter().flat_map(|lines| {
-            (1..lines.len()).filter(|at| line::is_action(&lines[at - 1])).map(|at| &lines[at..])
-        });
+        let mut rests = solutions
+            .iter()
+            .flat_map(|lines| (1..lines.len()).filter(|at| line::is_action(&lines[at - 1])).map(|at| &lines[at..]));
         let goal = broken.filter(|_| !rests.any(|rest| play(rest).passed))?;
         Some(self.variables(lesson).fill(lesson.words.heading(&format!("goal.{}", goal.name))))
     }

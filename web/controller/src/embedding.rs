@@ -3,7 +3,7 @@
 use lab_common::id::TopicPartition;
 use lab_lessons::format::scene::Scene;
 
-use crate::route::{RELEASE, decode, encode, with_current_names};
+use crate::route::{RELEASE, decode, encode, partition, with_current_names};
 
 pub const MAX_CAPTIONS: usize = 20;
 pub const MAX_CAPTION_CHARS: usize = 300;
@@ -99,7 +99,11 @@ impl Embedding {
     /// Returns the URL fragment that opens the same content in the whole application.
     pub fn fragment_in_application(&self) -> String {
         let release = self.release.as_ref().map(|release| format!("&release={release}"));
-        self.content.fragment() + &release.unwrap_or_default()
+        let partition = match &self.content {
+            Content::Session(Clip { partition: Some(partition), .. }) => format!("&partition={partition}"),
+            _ => String::new(),
+        };
+        self.content.fragment() + &release.unwrap_or_default() + &partition
     }
 
     /// Returns the caption that is shown at `now_ms` on the view's clock.
@@ -130,11 +134,6 @@ fn step(lesson: &str, step: Option<&str>) -> Content {
 fn scene(name: &str) -> Result<Scene, String> {
     let found = Scene::ALL.into_iter().find(|scene| scene.name() == name);
     found.ok_or_else(|| format!("The address names the unknown scene \"{name:.40}\"."))
-}
-
-fn partition(name: &str) -> Result<TopicPartition, String> {
-    let parsed = name.rsplit_once('-').and_then(|(topic, index)| Some(TopicPartition::new(topic, index.parse().ok()?)));
-    parsed.ok_or_else(|| format!("\"{name:.40}\" in the address is not a partition, such as orders-0."))
 }
 
 fn caption(value: &str) -> Result<Caption, String> {

@@ -42,6 +42,7 @@
 //! - `&partition=N&offset=N`: One record, with the list starting at it.
 //! - `&key-format=NAME`, `&value-format=NAME`: A format that needs no file.
 
+use lab_common::id::TopicPartition;
 use lab_lessons::{
     course::{Entry, merged},
     interview::design::Listing,
@@ -264,6 +265,23 @@ pub fn split_release(address: &str) -> (String, Option<&str>) {
     // A user appends `&if=SETTING` after the release.
     let (release, after) = rest.split_at(rest.find('&').unwrap_or(rest.len()));
     (format!("{before}{after}"), Some(release))
+}
+
+/// The part of the course's page that saves and restores the learner's progress.
+pub const PROGRESS: &str = "progress";
+
+/// Splits the partition that a shared link follows from the rest of its `address`.
+pub fn split_partition(address: &str) -> (String, Option<TopicPartition>) {
+    let Some((before, rest)) = address.split_once("&partition=").filter(|_| address.starts_with("#s=")) else {
+        return (address.into(), None);
+    };
+    let (name, after) = rest.split_at(rest.find('&').unwrap_or(rest.len()));
+    (format!("{before}{after}"), partition(name).ok())
+}
+
+pub(crate) fn partition(name: &str) -> Result<TopicPartition, String> {
+    let parsed = name.rsplit_once('-').and_then(|(topic, index)| Some(TopicPartition::new(topic, index.parse().ok()?)));
+    parsed.ok_or_else(|| format!("\"{name:.40}\" in the address is not a partition, such as orders-0."))
 }
 
 /// Returns the warning for a link that `release` has made, unless that is this release.

@@ -14,6 +14,15 @@ use crate::model;
 const TOOLS: &str =
     "Kafka's own tools, with their own flags: kafka-topics, kafka-console-producer, kafka-console-consumer,
 kafka-consumer-groups, kafka-configs, kafka-get-offsets, kafka-metadata-quorum and more; Tab completes them";
+const OVERVIEW: &str = "\
+Kafka's tools work here, with their own flags:
+  kafka-topics --describe
+The lab adds commands that break and repair things:
+  kill 1, start 1, pause 1, resume 1
+  cut 1 2, slow 1 2 300, heal
+  produce orders KEY VALUE, add-consumer
+  wait 5s
+For more: help all, help COMMAND, or TOOL --help. Tab completes.";
 const WAITS: &str =
     "wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
@@ -27,12 +36,27 @@ pub fn commands() -> String {
     format!("{TOOLS}\n{ACTION_HELP}\n{WAITS}")
 }
 
-pub(crate) fn help(view: &ClusterView) -> String {
-    let clients = client_names(view).into_iter().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
-    let kinds = if view.externals.is_empty() { "clients" } else { "clients and other systems" };
-    let controllers = ids(model::controllers(view).map(|node| node.id));
-    let brokers = ids(model::brokers(view).map(|(node, _)| node.id));
-    format!("{}\nBrokers are {brokers}; controllers {controllers}; {kinds} {clients}.", commands())
+/// Returns the console's help on `subject`, which is a command, `all`, or empty for an overview.
+pub(crate) fn help(subject: &str, view: &ClusterView) -> Result<String, String> {
+    let all = format!("{ACTION_HELP}\n{WAITS}");
+    let entries = all.lines().flat_map(|line| line.split(" · "));
+    let is_about = |entry: &&str| entry.split(' ').next().is_some_and(|verbs| verbs.split('|').any(|it| it == subject));
+    match subject {
+        "" => {
+            let clients = client_names(view).into_iter().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
+            let kinds = if view.externals.is_empty() { "clients" } else { "clients and other systems" };
+            let controllers = ids(model::controllers(view).map(|node| node.id));
+            let brokers = ids(model::brokers(view).map(|(node, _)| node.id));
+            Ok(format!("{OVERVIEW}\nBrokers are {brokers}; controllers {controllers}; {kinds} {clients}."))
+        }
+        "all" => Ok(format!("{TOOLS}\n{}", Vec::from_iter(entries).join("\n"))),
+        _ => match Vec::from_iter(entries.filter(is_about)) {
+            found if found.is_empty() => {
+                Err(format!("There is no command {subject}. Run help all, or {subject} --help for a tool."))
+            }
+            found => Ok(found.join("\n")),
+        },
+    }
 }
 
 fn ids(ids: impl Iterator<Item = NodeId>) -> String {

@@ -88,7 +88,9 @@ impl History {
     }
 
     pub(super) fn has_kind(&self, kind: &str, situation: Option<Situation>) -> bool {
-        self.entries.iter().any(|entry| entry.kind == kind && entry.situation == situation)
+        // A situation can change between two questions, as when the controller notices a crash.
+        let is_latest = self.entries.last().is_some_and(|entry| entry.kind == kind);
+        is_latest || self.entries.iter().any(|entry| entry.kind == kind && entry.situation == situation)
     }
 
     /// Returns the position of the latest question of `kind`, in any situation.

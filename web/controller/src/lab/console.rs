@@ -15,6 +15,7 @@ use lab_runtime::{
 };
 
 use super::{Command, Effect, Lab, State, Wakeup, is_wait};
+use crate::backend::action_label;
 use crate::{
     model::{
         self,
@@ -282,12 +283,14 @@ impl Lab {
     fn execute(&self, command: &str) -> Result<String, String> {
         let verb = command.split([' ', ':']).next().unwrap_or_default();
         match command {
-            "help" => Ok(words::help(&self.view())),
+            _ if verb == "help" => words::help(command["help".len()..].trim(), &self.view()),
             "play" => {
                 self.play(true);
                 Ok("playing".into())
             }
-            line if is_wait(line) => self.run_on(line).map(|()| "running until the condition holds".into()),
+            line if is_wait(line) => self
+                .run_on(line)
+                .map(|()| if verb == "until" { "Running until the condition holds." } else { "Waiting." }.into()),
             line => match words::parse(line, &self.view()) {
                 Ok(action) => self.act(&action).map(|()| self.confirmation(&action)),
                 Err(why) if words::VERBS.split_whitespace().any(|known| known == verb) => Err(why),
@@ -304,7 +307,14 @@ impl Lab {
         {
             return format!("Set {key}={value}. It applies from the next start of {}.", client.name);
         }
-        let Some(request) = model::needs_time(action) else { return "done".into() };
+        let Some(request) = model::needs_time(action) else {
+            // A real cluster's picture shows the effect only after a moment.
+            return if self.is_live() {
+                format!("Sent to the cluster: {}.", action_label(&self.view(), action))
+            } else {
+                "done".into()
+            };
+        };
         let when = if self.is_live() { "" } else { " It is sent when the simulation runs." };
         match action {
             Action::AddBroker { .. } if !self.is_live() => {

@@ -79,6 +79,14 @@ impl Lab {
             }
         }
 
+        // A harm is the sum of many events. It leads to the causes of the step before it, which has done the harm.
+        for narrative in &mut narratives {
+            let mut latest = None;
+            for step in &mut narrative.steps {
+                latest = step.event.or(latest);
+                step.event = if step.tone == Tone::Bad { latest } else { step.event };
+            }
+        }
         if snapshot.interview.is_some() {
             for opening in narratives.iter_mut().map(|it| &mut it.steps[0]) {
                 opening.text = opening.text.replacen("You ", "The lab ", 1);

@@ -205,7 +205,7 @@ impl Lab {
         self.0.state.borrow_mut().begin_live_lesson();
 
         // A burst of messages causes only one render.
-        if !self.0.listeners.is_render_scheduled.replace(true) {
+        if !self.is_catching_up() && !self.0.listeners.is_render_scheduled.replace(true) {
             self.emit(Effect::SetTimer { after_ms: COALESCE_MS, then: Wakeup::RenderLive });
         }
     }

@@ -74,7 +74,7 @@ pub(crate) fn CloseButton() -> Html {
     let button = use_node_ref();
     use_effect_with(button.clone(), |button| {
         // If the user opened the console, its input field already has the focus.
-        if gloo::utils::document().active_element().is_none_or(|active| active.tag_name() != "INPUT") {
+        if gloo::utils::document().active_element().is_none_or(|active| active.tag_name() != "TEXTAREA") {
             button.cast::<HtmlElement>().iter().for_each(|button| drop(button.focus()));
         }
         || drop(gloo::timers::callback::Timeout::new(0, return_focus).forget())

@@ -9,11 +9,11 @@ use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
 use super::{
-    progress::Progress,
     reset::{ResetForm, RestartForm},
     share::ShareForm,
     word::Glossary,
 };
+use crate::pages::site::progress::Progress;
 use crate::{
     base::icon::Hotkey,
     pages::{

@@ -4,7 +4,6 @@ mod announcer;
 mod dialogs;
 mod message;
 mod other_tab;
-mod progress;
 mod reset;
 mod share;
 mod word;

@@ -6,7 +6,9 @@ use lab_lessons::course::{self, CORE, Entry, LearningPath, OWN, PathChallenge, c
 use web_sys::Element;
 use yew::prelude::*;
 
+use super::progress::Progress;
 use super::{counted, lesson_address, search::SearchField, show_top};
+use crate::base::route::PROGRESS;
 use crate::{
     base::icon::Glyph,
     state::{
@@ -43,7 +45,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
     use_effect_with((props.path.clone(), followed, heading.clone()), |(_, _, heading)| show_top(heading));
     let with_chapters = shown.filter(|path| path.chapters().next().is_some());
     let is_next_in_chapter = with_chapters.is_some() && with_chapters == followed && next.is_some();
-    let is_unknown = named.is_none() && !props.path.is_empty() && props.path != INDEX;
+    let is_unknown = named.is_none() && !props.path.is_empty() && ![INDEX, PROGRESS].contains(&&*props.path);
     // Opening a lesson or challenge from a path's page chooses that path.
     let choose = move |event: MouseEvent| {
         let links = "a[href^='#lesson='], a[href^='#challenge=']";
@@ -73,6 +75,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
                 { standing(shown, &saved) }
                 <SearchField />
             </div>
+            <details class="co-saving" open={props.path == PROGRESS}><summary>{ "Save or restore your progress" }</summary><Progress /></details>
             if is_unknown {
                 <p class="co-notice" role="alert">{ "This link names a learning path that does not exist. Choose one below." }</p>
             }

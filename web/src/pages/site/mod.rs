@@ -4,6 +4,7 @@ mod articles;
 mod course;
 mod handbook;
 mod header;
+pub(crate) mod progress;
 mod search;
 
 pub(crate) use articles::ArticleList;

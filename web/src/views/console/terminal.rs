@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_client::tool::{END_OF_INPUT, INTERRUPT, block, tool_of};
+use lab_client::tool::{END_OF_INPUT, INTERRUPT, block};
 use lab_common::text::count;
 use web_sys::{Element, HtmlTextAreaElement};
 use yew::prelude::*;
@@ -16,9 +16,6 @@ use crate::state::{
 use lab_controller::panels::completion::complete;
 
 const GREETING: &str = "Kafka's command-line tools work here: paste a tutorial's commands, try kafka-topics --describe, or type kafka- and press Tab. Type help for the lab's own commands, such as kill 1 and cut 1 2.";
-
-/// The tool whose long lines have named fields. Wrapping would break the other tools' aligned columns.
-const WRAPPED: &str = "kafka-topics";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct TerminalProps {
@@ -108,7 +105,7 @@ fn print(key: usize, line: &Line) -> Html {
         Line::Note(text) => html! { <div {key} class="note">{ text }</div> },
         Line::Rejected(text) => html! { <div {key} class="bad">{ text }</div> },
         Line::Tool(typed) => {
-            html! { <div {key}><pre class={(tool_of(&typed.line) == Some(WRAPPED)).then_some("is-wrapped")}>{ typed.said.trim_end() }</pre></div> }
+            html! { <div {key}><pre>{ typed.said.trim_end() }</pre></div> }
         }
     }
 }

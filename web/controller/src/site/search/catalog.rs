@@ -11,6 +11,7 @@ use lab_lessons::{
     },
 };
 
+use crate::route::PROGRESS;
 use crate::{
     challenge,
     route::{BREAK, SANDBOX, design_address, lesson_address},
@@ -160,7 +161,7 @@ pub(crate) fn items(lessons: &[Entry], contents: &Contents, answers: &[Answer]) 
         .chain(listings().iter().map(design))
         .chain(challenge::listings().iter().map(challenge))
         .chain(PRESETS.iter().map(preset))
-        .chain([charts(), break_my_settings(), task_list(), real_cluster()])
+        .chain([charts(), break_my_settings(), task_list(), real_cluster(), saving_progress()])
         .collect()
 }
 
@@ -326,6 +327,12 @@ fn real_cluster() -> Item {
         .with(Source::Term, ["install", "installation", "run Kafka locally", "local cluster", "kafka-lab up"])
         .with(Source::Keyword, ["download", "setup", "command-line tools", "kcat", "licence", "license"])
         .with(Source::Context, ["Kafka Lab version", "Linux, macOS, Windows and WSL", "cargo xtask up"])
+}
+
+fn saving_progress() -> Item {
+    let detail = "Save it as a file, or add a file from another browser";
+    Item::new(Kind::Handbook, "Save your progress", detail.into(), format!("#course={PROGRESS}"))
+        .with(Source::Term, ["export progress", "import progress", "back up progress", "restore progress"])
 }
 
 fn split_camel_case(name: &str) -> String {

@@ -65,7 +65,10 @@ impl Index {
         for hit in self.candidates(query) {
             let same_kind = hits.iter().filter(|other| other.item.kind == hit.item.kind).count();
             let is_new = hits.iter().all(|other| !std::ptr::eq(other.item, hit.item));
-            if is_new && hits.len() < MAX_HITS && same_kind < MAX_HITS_PER_KIND {
+            // A query that names a series, such as "incident", lists all of it.
+            let series = hit.item.title.split_once(':').map(|(name, _)| name);
+            let is_asked_for = series.is_some_and(|name| name.eq_ignore_ascii_case(query.trim().trim_end_matches('s')));
+            if is_new && (is_asked_for || hits.len() < MAX_HITS && same_kind < MAX_HITS_PER_KIND) {
                 hits.push(hit);
             }
         }
@@ -330,6 +333,10 @@ mod tests {
             ("consumer keeps getting kicked out of the group", "#lesson=leave-or-crash"),
             ("cannot connect to the broker in docker", "#lesson=server-properties"),
             ("why is my consumer slow today", "#lesson=lag"),
+            ("consumer stuck", "#lesson=lag"),
+            ("cannot connect from docker", "#handbook=errors/connection-to-node-could-not-be-established"),
+            ("Cannot perform operation after producer has been closed", "#handbook=glossary/closed-producer"),
+            ("save progress", "#course=progress"),
         ]);
     }
 
