@@ -90,3 +90,15 @@ fn show_me_starts_without_the_faults_of_the_steps() {
     let picture = shown.plan.draw(&lesson, &shown.ending.progress, true).to_string();
     assert!(picture.contains("New leader"), "{picture}");
 }
+
+#[test]
+fn a_consumer_runs_in_the_outcome_that_its_evidence_names() {
+    let lesson = lesson("keys").expect("a lesson");
+    let step = lesson.steps.len() - 2;
+    let mut runs = Vec::new();
+    step::runs_up_to(&lesson, step, &mut runs).expect("the steps run");
+
+    let before = StepRun::before_question(&lesson, step, &runs).expect("a question with lines");
+    let shown = before.then_question(&lesson, step, lesson.seed).expect("it plays");
+    assert!(shown.ending.world.view().consumers().any(|it| it.read >= 3));
+}

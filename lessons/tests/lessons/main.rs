@@ -12,6 +12,7 @@ mod directed;
 mod endings;
 mod error_pages;
 mod frames;
+mod incidents;
 mod interview_chains;
 mod nodes;
 mod question_pictures;

@@ -22,6 +22,10 @@ async fn kafkas_own_tools_in_the_console() {
     let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.press("/").await;
     page.find("log", "Output").await;
+    assert_eq!(page.eval("document.activeElement.ariaLabel").await, "Command");
+    type_line(&page, "help", "help all").await;
+    let fits = "(it => it.scrollHeight <= it.clientHeight && it.clientHeight > 500)(document.querySelector('[aria-label=Output]'))";
+    assert_eq!(page.eval(fits).await, true);
     type_line(&page, "kafka-topics --list", "--list\norders").await;
     let message = type_line(
         &page,
@@ -133,14 +137,14 @@ async fn time_runs_until_something_is_the_case() {
     type_line(&page, "topics create orders", "already exists").await;
     type_line(&page, "produce nosuch a b", "Requested").await;
     type_line(&page, "kill 2", "done").await;
-    type_line(&page, "until len(t(\"orders\").p(0).isr) == 2", "running until the condition holds").await;
+    type_line(&page, "until len(t(\"orders\").p(0).isr) == 2", "Running until the condition holds").await;
     page.find("button", "Play").await;
     let ago = "(() => { const shrank = lab.events(0).filter(e => e.kind === 'partition_changed' && \
         /orders.*0/.test(JSON.stringify(e.partition))).at(-1); return lab.view().at - shrank.at; })()";
     let ago = page.eval(ago).await;
     assert!(ago.as_f64().is_some_and(|us| (0.0..=10_000.0).contains(&us)), "{ago} µs after the ISR shrank");
     // A condition that never holds times out.
-    type_line(&page, "until ever(LogCleaned{topic: orders})", "running until the condition holds").await;
+    type_line(&page, "until ever(LogCleaned{topic: orders})", "Running until the condition holds").await;
     page.until("giving up", "document.body.innerText", |text| {
         text.as_str().is_some_and(|text| text.contains("was not met within 120 seconds"))
     })

@@ -76,13 +76,13 @@ impl Candidate {
         self.page.wait_until_idle().await;
     }
 
-    /// Presses "Show me" to demonstrate the question's answer on the simulated cluster, then returns to the question.
+    /// Presses "Watch again", and skips to the verdict.
     /// If there is no such button, asserts that the verdict has its source or its reason.
     async fn watch(&self) {
-        if self.page.try_find("button", "Show me").await.is_some() {
-            self.page.press_button("Show me").await;
+        if self.page.try_find("button", "Watch again").await.is_some() {
+            self.page.press_button("Watch again").await;
             self.page.eval(SKIP).await;
-            self.page.press_button("Rewind the cluster").await;
+            self.page.find("button", "Watch again").await;
         } else {
             let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
             let lesson = lab_lessons::course::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
@@ -309,7 +309,6 @@ async fn the_question_the_cluster_and_the_main_button_are_in_view_together() {
     let Some(server) = Server::serve() else { return };
     let candidate = Candidate { page: Page::open(&server.url("/#course"), 1280, 720).await };
     let page = &candidate.page;
-    let is_cut = "[...document.querySelectorAll('.mp-isr')].some(it => it.scrollWidth > it.clientWidth + 8)";
 
     for (width, height) in [(1280, 720), (390, 664)] {
         page.emulate_display(width, height, &[]).await;
@@ -319,10 +318,11 @@ async fn the_question_the_cluster_and_the_main_button_are_in_view_together() {
             for part in ["#cluster", "#quiz-stem", ".qz-controls .is-primary"] {
                 assert!(page.is_fully_visible(part).await, "{question} at {width}: {part}");
             }
-            assert_eq!(page.eval(is_cut).await, false, "{question} at {width}");
 
             candidate.lock_in().await;
-            for part in ["#cluster", ".qz-verdict b", ".qz-controls .is-primary"] {
+            // On a phone, the main button follows the explanation.
+            let button = if width < 900 { "#cluster" } else { ".qz-controls .is-primary" };
+            for part in ["#cluster", ".qz-verdict b", button] {
                 assert!(page.is_fully_visible(part).await, "{question} at {width}, judged: {part}");
             }
         }
@@ -350,30 +350,27 @@ async fn the_question_the_cluster_and_the_main_button_are_in_view_together() {
 }
 
 #[tokio::test]
-async fn a_laptop_shows_the_whole_map_of_a_question_about_a_group() {
+async fn a_beginner_question_about_a_group_draws_it_and_explains_its_terms() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#interview"), 1366, 700).await;
+    let page = Page::open(&server.url("/#interview"), 1366, 650).await;
     page.choose("radio", "Beginner").await;
     page.press_button("Clear").await;
     page.choose("checkbox", "Consumer groups").await;
     page.press_button("Begin").await;
-    page.find("region", "Cluster").await;
 
-    let is_beside = "document.querySelector('.cl-group')?.getBoundingClientRect().left
-        > document.querySelector('.mp-grid')?.getBoundingClientRect().right";
-    let is_cut = "[...document.querySelectorAll('.cl-line > b, .mp-cell > p > span, .mp-foot > small')]
-        .some(it => it.scrollWidth > it.clientWidth)";
-    for (width, height) in [(1280, 720), (1366, 700), (1440, 800)] {
-        page.emulate_display(width, height, &[]).await;
-        page.until(&format!("the group beside the brokers at {width}"), is_beside, |it| it == true).await;
-        page.wait_until_idle().await;
-
-        for part in [".mp-voters", ".mp-grid", ".mp-producer", ".cl-group", ".qz-controls .is-primary"] {
-            assert!(page.is_fully_visible(part).await, "{part} at {width}");
-        }
-        assert!(page.text(".mp-cell.is-leader > p").await.contains("High watermark"), "at {width}");
-        assert_eq!(page.eval(is_cut).await, false, "at {width}");
+    page.find("region", "The cluster in the question").await;
+    for part in [".dr-drawing [data-part^='group:']", ".qz-glossary", ".qz-controls .is-primary"] {
+        assert!(page.is_fully_visible(part).await, "{part}");
     }
+    assert!(!page.text("#cluster .dr-drawing").await.contains("Broker"));
+    page.eval("document.querySelector('#quiz-stem .word').click()").await;
+    page.until("a definition", "!!document.querySelector('[role=tooltip], [role=dialog]')", |it| it == true).await;
+
+    // The right arrow locks in the option that it stands on.
+    page.press("Escape").await;
+    page.eval("(it => { it.click(); it.focus() })(document.querySelector('.dr-options input'))").await;
+    page.press("ArrowRight").await;
+    page.until("the answer", "!!document.querySelector('form.is-locked')", |it| it == true).await;
     page.close().await;
 }
 

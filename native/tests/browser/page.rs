@@ -292,7 +292,7 @@ impl Page {
     pub(crate) async fn prefer(&self, scheme: &str) {
         let features = json!([{ "name": "prefers-color-scheme", "value": scheme }]);
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;
-        self.reload().await;
+        self.until("the system's theme", "document.documentElement.dataset.theme", |theme| theme == scheme).await;
     }
 
     /// Evaluates a JavaScript expression in the page and returns its value, awaiting it if it is a promise. Panics if

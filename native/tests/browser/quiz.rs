@@ -12,21 +12,30 @@ pub(crate) const ANSWERS: &str =
     "JSON.parse(localStorage['kafka-lab.learner']).answers.map(it => [it.quiz, it.scoring, it.right])";
 const DOWN: &str = "lab.view().nodes.filter(node => node.process == 'down').map(node => node.id)";
 const KIND: &str = "document.querySelector('.qz-panel form')?.dataset.kind ?? null";
-const PANEL: &str = "document.querySelector('.qz-panel')?.innerText ?? ''";
+const PANEL: &str = "document.querySelector('.qz-screen')?.innerText ?? ''";
 
 /// Requests questions, which come in a random order, until one is of this `kind`.
 pub(crate) async fn pose(page: &Page, kind: &str) {
     for _ in 0..100 {
-        page.press_button("Quiz me").await;
+        let is_asking = page.eval(KIND).await.is_string();
+        page.press_button(if is_asking { "Another question" } else { "Quiz me" }).await;
         page.until("a question", "!document.querySelector('.qz-panel progress')", |it| it == true).await;
         match page.eval(KIND).await.as_str() {
             Some(posed) if posed == kind => return,
             Some(_) => {}
             // A quiz does not repeat its questions.
-            None => page.press_button("End the quiz").await,
+            None => leave(page).await,
         }
     }
     panic!("no question was of the kind {kind}: {}", page.eval(PANEL).await);
+}
+
+pub(crate) async fn leave(page: &Page) {
+    page.try_find_by_prefix("button", "Back to the ")
+        .await
+        .expect("a way back")
+        .call("function() { this.click() }")
+        .await;
 }
 
 async fn until_panel_says(page: &Page, text: &str) {
@@ -57,7 +66,12 @@ async fn a_verdict_plays_on_a_copy_unless_the_learner_continues_from_it() {
 
     pose(&page, "next-leader").await;
     let before = page.eval("lab.view()").await;
+    let picture = page.text("#cluster").await;
+    assert!(picture.contains("Leader") && !picture.contains("Consumer") && !picture.contains("Kill"), "{picture}");
+    page.press_button("Show the whole cluster").await;
+    page.find("button", "Kill broker 3").await;
     assert!(page.text(".ui-health").await.contains("hidden until you answer"));
+    page.press_button("Show only the question's parts").await;
     assert!(page.is_fully_visible(".qz-panel .is-primary").await);
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
 
@@ -66,8 +80,8 @@ async fn a_verdict_plays_on_a_copy_unless_the_learner_continues_from_it() {
         page.press_button("Skip to the result").await;
         until_panel_says(&page, "Correct: Broker").await;
         assert_eq!(page.eval(DOWN).await, json!([1, leader]));
-        let narrative = page.text(".mp-narrative").await;
-        assert!(narrative.contains(&format!("The lab killed broker {leader}")), "{narrative}");
+        let marks = "[...document.querySelectorAll('#cluster .dr-note')].map(it => it.ariaLabel)";
+        page.until("the marks", marks, |it| *it == json!(["Crashes", "Elected as the leader"])).await;
         assert_eq!(page.eval("document.querySelector('.qz-panel a').hash").await, "#lesson=kill-the-leader");
 
         if keeps_copy {
@@ -75,7 +89,7 @@ async fn a_verdict_plays_on_a_copy_unless_the_learner_continues_from_it() {
             page.find("form", "Question").await;
             assert_eq!(page.eval(DOWN).await, json!([1, leader]));
         } else {
-            page.press_button("End the quiz").await;
+            leave(&page).await;
             assert!(page.eval("lab.view()").await == before, "the quiz changed the learner's cluster");
         }
     }
@@ -99,8 +113,11 @@ async fn a_verdict_does_not_tell_how_its_check_held_the_producers_still() {
     page.eval(crate::interview::SKIP).await;
     page.find("button", "Next question").await;
 
-    let strip = page.text(".mp-strip").await;
-    assert!(!strip.contains("paused") && !strip.contains("resumed"), "{strip}");
+    let screen = page.text(".qz-screen").await;
+    assert!(
+        screen.contains("The answer: offset") && !screen.contains("Freezes") && !screen.contains("Paused"),
+        "{screen}"
+    );
     page.close().await;
 }
 
@@ -119,7 +136,7 @@ async fn real_events_decide_a_prediction_whose_fault_the_learner_performs() {
     until_panel_says(&page, "Correct: Broker").await;
     until_panel_says(&page, "Your cluster is unchanged").await;
     assert_eq!(page.eval(DOWN).await, json!([]));
-    page.press_button("End the quiz").await;
+    leave(&page).await;
 
     let leader = predict_leader(&page).await;
     until_panel_says(&page, "This changes your real cluster.").await;
@@ -140,7 +157,7 @@ async fn real_events_decide_a_prediction_whose_fault_the_learner_performs() {
     assert_eq!(page.eval(ANSWERS).await, json!([["next-leader", "marked", true], ["next-leader", "marked", true]]));
 
     // The quiz restores what it broke, and nothing else.
-    page.press_button("End the quiz").await;
+    leave(&page).await;
     until_panel_says(&page, "it is still down").await;
     page.press_button(&restart).await;
     page.until("the end of the quiz", PANEL, |panel| panel == "").await;
@@ -195,16 +212,19 @@ async fn an_open_question_hides_the_diagnosis_but_not_the_evidence() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=sandbox,A.group.id=billing"), 1366, 650).await;
     page.act("wait 6s; stop A; wait 6s").await;
-    let is_explained = "/no members|no consumer/i.test(document.querySelector('#cluster').innerText.replace(document.querySelector('.qz-panel')?.innerText, '') \
+    let is_explained = "/no members|no consumer/i.test(document.querySelector('#cluster').innerText \
         + document.querySelector('[aria-label=Announcements]').textContent)";
     page.until("the diagnosis", is_explained, |it| it == true).await;
 
     page.press_button("Quiz me").await;
     page.find("form", "Question").await;
     assert_eq!(page.eval(is_explained).await, false);
+    assert!(page.text("#cluster").await.contains("0 members"));
+    page.press_button("Show the whole cluster").await;
+    assert_eq!(page.eval(is_explained).await, false);
     assert!(page.text(".cl-group").await.contains("not running"));
 
-    page.press_button("End the quiz").await;
+    leave(&page).await;
     page.until("the diagnosis", is_explained, |it| it == true).await;
     page.close().await;
 }
@@ -221,8 +241,8 @@ async fn a_question_about_an_application_shows_it_on_a_phone() {
     pose(&page, "why-stuck").await;
 
     let is_shown = "(card => { const box = card.getBoundingClientRect(); \
-                    return card.contains(document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)) \
-                    })(document.querySelector('#cluster [data-node=\"1201\"]'))";
+                    return box.top >= 0 && box.bottom <= innerHeight \
+                    })(document.querySelector('#cluster [data-part$=\":T1\"]'))";
     page.until("the application in view", is_shown, |it| it == true).await;
     page.close().await;
 }

@@ -129,7 +129,7 @@ async fn miss_a_quiz_question(page: &Page, server: &Server) {
     page.press_button("Lock in").await;
     page.press_button("Skip to the result").await;
     page.until("the mistake", &format!("!!{STORED}.answers.at(-1).origin?.run"), |it| it == true).await;
-    page.press_button("End the quiz").await;
+    crate::quiz::leave(page).await;
 }
 
 /// Leaves an interview while it holds the answer to an open question.

@@ -205,3 +205,18 @@ async fn remote_storage_and_disks_are_operated_by_keyboard() {
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
+
+#[tokio::test]
+async fn the_map_of_a_real_cluster_returns_with_it() {
+    let Some(server) = Server::dev(&[]) else { return };
+    let page = Page::open(&server.url("/#live"), 1366, 650).await;
+    let status = "document.querySelector('.ui-health')?.innerText ?? ''";
+    let says = |text: &'static str| move |it: &serde_json::Value| it.as_str().is_some_and(|it| it.contains(text));
+    page.until("a healthy cluster", status, says("Healthy")).await;
+
+    let server = server.replace(&["dev", "--port", "0"]);
+    page.until("the lost connection", status, says("Not connected")).await;
+    page.until("the new cluster", status, says("Healthy")).await;
+    page.close().await;
+    drop(server);
+}

@@ -45,7 +45,7 @@ async fn the_wires_and_the_console_keep_up_with_playback() {
 
     // One quick frame lets the page catch up by chance, so the window changes several times.
     for (round, width) in (1..).zip([1700, 1366, 1700, 1366]) {
-        page.paste("help").await;
+        page.paste("help all").await;
         page.press("Enter").await;
         let helps = "document.querySelector('[role=log][aria-label=Output]').textContent.split('> help').length - 1";
         page.until("the help", helps, |count| count == round).await;

@@ -363,4 +363,14 @@ mod tests {
             assert_eq!(with_current_names(old), current);
         }
     }
+
+    #[test]
+    fn a_shared_link_keeps_its_partition() {
+        let (address, _) = split_release("#s=1/shop~0&release=0.9.0&partition=audit-log-2&if=acks=0");
+        assert_eq!(
+            split_partition(&address),
+            ("#s=1/shop~0&if=acks=0".into(), Some(TopicPartition::new("audit-log", 2)))
+        );
+        assert_eq!(split_partition("#topic=a&partition=1").1, None);
+    }
 }

@@ -90,9 +90,9 @@ export async function sandboxQuizAndShare(page, host) {
   await page.press('', '.qz-panel form label');
   await page.screenshot('quiz');
   await page.press('Lock in');
-  await skipToResult(page, '.qz-panel', /of 1 correct/);
+  await skipToResult(page, '.qz-screen', /of 1 correct/);
   await page.screenshot('quiz-result');
-  await page.press('End the quiz');
+  await page.press('Back to the Sandbox');
 
   await page.press('Share');
   await page.open(await page.shows('.dialog code', /^http.*#s=/));

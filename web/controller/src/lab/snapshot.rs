@@ -82,14 +82,9 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Whether the learner has yet to name a fault that the view masks.
-    pub fn hides_fault(&self) -> bool {
-        self.open_question().is_some_and(ActiveQuestion::is_hidden_fault)
-    }
-
     /// Whether the learner has to interpret the cluster's state, so that the page shows only the evidence.
     pub fn hides_diagnosis(&self) -> bool {
-        self.open_question().is_some_and(|active| active.is_generated)
+        self.question().is_some_and(|active| active.is_open() && active.is_generated)
     }
 
     /// Returns the question of a quiz or an interview.
@@ -98,10 +93,6 @@ impl Snapshot {
             Some(InterviewScreen::Asking { active, .. }) => Some(active),
             _ => self.quiz.as_ref()?.stage.question(),
         }
-    }
-
-    fn open_question(&self) -> Option<&ActiveQuestion> {
-        self.question().filter(|active| active.is_open())
     }
 
     /// Whether the learner has to diagnose the cluster from a dashboard, so that nothing else may describe it.

@@ -238,3 +238,18 @@ impl Scenario {
         Some(format!("{who} {topic}, but there is no such topic: add it, or choose another topic"))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_topic_cannot_take_the_name_of_another() {
+        let mut draft = Draft::new("topic orders,topic audit");
+        let topics = |draft: &Draft| draft.lines().iter().filter(|line| line.kind == "topic").count();
+        draft.rename(draft.lines().iter().position(|line| line.name == "audit").unwrap(), "orders");
+
+        assert_eq!(topics(&draft), 2);
+        assert!(draft.wrong().is_some_and(|why| why.contains("already a topic named orders")));
+    }
+}

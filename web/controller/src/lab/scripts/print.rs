@@ -37,7 +37,10 @@ pub(super) fn view(lab: &Lab, environment: &dyn Environment, what: &str) -> Stri
         }
         "story" => {
             let narration = lab.narration(&snapshot, &TopicPartition::new("orders", 0));
-            narration.callouts().map(|callout| callout.text.clone()).collect()
+            narration
+                .callouts()
+                .map(|it| format!("{}{}", it.text, if it.event.is_some() { " [Why]" } else { "" }))
+                .collect()
         }
         "progress" => progress(&saved),
         "review" => Vec::from_iter(saved.due(environment.unix_ms()).into_keys().map(|it| format!("due: {it}"))),
