@@ -129,11 +129,15 @@ impl Focus {
         let has_partition = !mentions.partitions.is_empty();
         let has_broker = mentions.nodes.iter().any(|id| view.node(*id).is_some_and(|it| it.broker.is_some()));
         let is_about_replicas = has_broker || mentions.speaks_of(&["leader", "isr", "replica", "follower"]);
-        let is_about_records = mentions.speaks_of(&["offset", "record", "log", "watermark", "segment", "lag"]);
+        let is_about_records =
+            mentions.speaks_of(&["offset", "record", "log", "watermark", "segment", "lag", "producer"]);
         let headlines = view.headline();
         let of_topic = |topic| headlines.iter().map(|it| &it.partition.name).filter(move |it| it.topic == topic);
         let siblings = Vec::from_iter(mentions.topics.first().into_iter().flat_map(|topic| of_topic(topic.as_str())));
-        let partition = mentions.partitions.first().or(siblings.first().copied()).or(usual).cloned();
+        let own =
+            Vec::from_iter(headlines.iter().map(|it| &it.partition.name).filter(|it| !it.topic.starts_with("__")));
+        let only_partition = if let [only] = own[..] { Some(only) } else { None };
+        let partition = mentions.partitions.first().or(siblings.first().copied()).or(usual).or(only_partition).cloned();
 
         let frame = if view.applications().any(|it| mentions.nodes.contains(&it.consumer.id)) {
             Some(Shown::System)

@@ -100,5 +100,5 @@ fn a_consumer_runs_in_the_outcome_that_its_evidence_names() {
 
     let before = StepRun::before_question(&lesson, step, &runs).expect("a question with lines");
     let shown = before.then_question(&lesson, step, lesson.seed).expect("it plays");
-    assert!(shown.ending.world.view().consumers().any(|it| it.read >= 3));
+    assert!(shown.ending.world.view().consumers().any(|it| it.read == 2));
 }

@@ -119,7 +119,10 @@ fn undrawn(question: &Question, view: &ClusterView, words: &str) -> Vec<String> 
     named.extend(captures(r"`([^`]+)`", &asked).into_iter().filter(is_group));
     named.extend(captures(r"(?i)\boffsets? (\d+)", &question.stem));
     named.extend(captures(r"(?i)\boffsets \d+ to (\d+)", &question.stem));
-    named.extend(captures(r"`([\w.]+=[^` ]+)`", &question.stem));
+    // A question about no part of the cluster has no picture.
+    if !words.is_empty() {
+        named.extend(captures(r"`([\w.]+=[^` ]+)`", &question.stem));
+    }
 
     let painted = Vec::from_iter(words.split([' ', ',', '`', ':', '(', ')']).map(|word| word.trim_end_matches('.')));
     named.retain(|name| !painted.contains(&name.as_str()) && !(name.contains('=') && words.contains(name)));

@@ -212,7 +212,9 @@ impl RowContext<'_> {
             let cell = self.columns.cells(column, column, cells).inset(1.0, 3.0);
             return Some(Block::mark(cell, "dr-folded").text(words.centered().wrap(Wrap::Never)));
         }
-        let text = Text::plain(format!("+{count}"), SMALLEST_PX).centered().wrap(Wrap::Never);
+        let number =
+            if count >= 1000 && self.columns.is_narrow { format!("{}k", count / 1000) } else { count.to_string() };
+        let text = Text::plain(format!("+{number}"), SMALLEST_PX).centered().wrap(Wrap::Never);
         let text = if text.width() > cell.w { text.class("is-tight") } else { text };
         (count > 0).then(|| Block::mark(Rect { w: cell.w.min(38.0), ..cell }, "dr-folded").text(text))
     }

@@ -27,7 +27,7 @@ const COLUMNS: i64 = 5;
 /// A topic with more partitions does not fit in a group's row.
 const MAX_QUEUES: usize = 6;
 /// The producer of a question that names none.
-pub(super) const ANY_PRODUCER: NodeId = NodeId(i32::MAX);
+const ANY_PRODUCER: NodeId = NodeId(i32::MAX);
 
 pub(super) fn find(view: &ClusterView, name: &TopicPartition) -> Option<PartitionView> {
     view.headline().into_iter().map(|it| it.partition).find(|it| it.name == *name)
@@ -188,6 +188,9 @@ impl QuestionPicture {
 
     /// Adds the records that are older than the view's, and a pin for each named offset that has no column.
     fn complete_log(&self, log: &mut Log, stored: Option<&ReplicaView>, axis: Axis) {
+        // A commit marker shows as much, and the word is wider than a phone's column.
+        log.stamps.retain(|stamp| stamp.text != "Committed");
+
         let Some(stored) = stored else { return };
         let oldest_known = stored.tail.first().map_or(stored.log_end_offset, |record| record.offset);
         for offset in axis.first.max(stored.log_start_offset)..axis.end.min(oldest_known) {

@@ -14,7 +14,7 @@ use lab_runtime::{trace::Event, view::ClusterView};
 use self::verdict::Mark;
 use super::{
     LinkKind, Surroundings,
-    picture::{Body, Picture},
+    picture::{Body, Picture, Row},
     places,
 };
 use crate::{
@@ -24,6 +24,9 @@ use crate::{
         quiz::Question,
     },
 };
+
+/// The most characters of a value that fit a record on a phone.
+const MAX_VALUE: usize = 10;
 
 #[derive(Clone)]
 pub struct QuestionPicture {
@@ -147,7 +150,9 @@ impl QuestionPicture {
         }
 
         let omitted = self.omitted(&picture, &surroundings, view);
-        DrawnQuestion { picture, surroundings, has_numbered_tiles: !self.is_of_lesson, omitted }
+        let has_long_value = |row: &Row| matches!(&row.body, Body::Log(log) if log.tiles.iter().any(|tile| tile.value.chars().count() > MAX_VALUE));
+        let has_numbered_tiles = !self.is_of_lesson || picture.rows.iter().any(has_long_value);
+        DrawnQuestion { picture, surroundings, has_numbered_tiles, omitted }
     }
 
     fn shows(&self, shown: Shown) -> bool {

@@ -7,10 +7,7 @@ use lab_common::{
 use lab_picture::place::Place;
 use lab_runtime::{trace::Names, view::ClusterView};
 
-use super::{
-    QuestionPicture,
-    frame::{ANY_PRODUCER, find},
-};
+use super::{QuestionPicture, frame::find};
 use crate::{
     questions::focus::Shown,
     step::{
@@ -29,10 +26,8 @@ impl QuestionPicture {
         // An empty line above the rows would only hold a countdown, which a question does not have.
         surroundings.actors.take_if(|actors| actors.is_empty());
         let actors = surroundings.actors.iter_mut().flatten();
-        let mut has_producer = false;
         for actor in actors {
             let Place::Node(id) = actor.place else { continue };
-            has_producer |= id == ANY_PRODUCER || view.kind(id) == Some(NodeKind::Producer);
             actor.participant = self.participant(view, id);
         }
         for row in picture.rows.iter_mut().filter(|row| matches!(row.body, Body::Log(_))) {
@@ -60,14 +55,14 @@ impl QuestionPicture {
         }
 
         if !picture.rows.is_empty() {
-            let title = self.title(picture, surroundings, view, has_producer);
+            let title = self.title(picture, surroundings, view);
             picture.rows.insert(0, cards(TITLE, title, Vec::new()));
         }
     }
 
     /// Describes a server or a client. A setting that the question states replaces the client's own.
     fn participant(&self, view: &ClusterView, id: NodeId) -> Participant {
-        let stated = self.mentions.settings.iter().find(|setting| setting.starts_with("acks=")).cloned();
+        let stated = self.stated_acks().cloned();
         let producer = view.producers().find(|it| it.id == id);
         let own = producer.filter(|it| !it.acks.is_empty()).map(|it| format!("acks={}", it.acks));
         let acks = stated.or(own).map(|setting| format!("`{setting}`")).unwrap_or_default();
@@ -89,6 +84,13 @@ impl QuestionPicture {
         Participant { part: format!("{kind}:{name}"), name: label, state, tone }
     }
 
+    /// Returns the question's `acks` setting, unless it compares several.
+    fn stated_acks(&self) -> Option<&String> {
+        let mut stated = self.mentions.settings.iter().filter(|setting| setting.starts_with("acks="));
+        let first = stated.next();
+        if stated.next().is_some() { None } else { first }
+    }
+
     /// Returns the state of a running broker that has no row.
     fn broker_role(&self, view: &ClusterView, broker: NodeId) -> String {
         let partition = self.focus.partition.as_ref().and_then(|name| find(view, name));
@@ -101,19 +103,14 @@ impl QuestionPicture {
     }
 
     /// Names the subject, with the facts about it that no row shows.
-    fn title(
-        &self,
-        picture: &Picture,
-        surroundings: &Surroundings,
-        view: &ClusterView,
-        has_producer: bool,
-    ) -> Participant {
+    fn title(&self, picture: &Picture, surroundings: &Surroundings, view: &ClusterView) -> Participant {
         let partition = self.focus.partition.as_ref().and_then(|name| find(view, name));
         let has_replicas = picture.rows.iter().any(|row| row.id.starts_with("broker:"));
         let mut facts = Vec::new();
 
         let mut settings = self.mentions.settings.clone();
-        settings.retain(|setting| !(has_producer && setting.starts_with("acks=")));
+        let actors = Vec::from_iter(surroundings.actors.iter().flatten().map(|actor| &actor.participant.state));
+        settings.retain(|setting| !actors.iter().any(|state| state.contains(&format!("`{setting}`"))));
         let is_stated = settings.iter().any(|setting| setting.starts_with("min.insync.replicas="));
         if let Some(partition) = partition.as_ref().filter(|_| self.shows(Shown::MinIsr) && !is_stated) {
             settings.push(format!("min.insync.replicas={}", partition.min_insync_replicas));
@@ -175,9 +172,12 @@ impl QuestionPicture {
             (&[NodeKind::Consumer], "consumer"),
             (&[NodeKind::Application], "application"),
         ];
+        // The card "Controller" stands for the active one.
+        let has_controller = surroundings.actors.iter().flatten().any(|it| it.participant.part == places::CONTROLLER);
+        let active = view.active_controller().filter(|_| has_controller).map(|node| node.id);
+        let is_missing = |id| Some(id) != active && !is_drawn(picture, surroundings, view, id);
         let omitted = |(kinds, noun): (&[NodeKind], &str)| {
-            let missing =
-                all.iter().filter(|(id, kind)| kinds.contains(kind) && !is_drawn(picture, surroundings, view, *id));
+            let missing = all.iter().filter(|(id, kind)| kinds.contains(kind) && is_missing(*id));
             Some(missing.count()).filter(|missing| *missing > 0).map(|missing| count(missing, noun))
         };
         kinds.into_iter().filter_map(omitted).collect()
@@ -202,7 +202,9 @@ fn condition(view: &ClusterView, id: NodeId) -> Option<String> {
     } else if broker.storage_error.is_some() {
         Some("disk error".into())
     } else {
-        marks::is_fenced(view, id).then(|| "fenced".into())
+        // The label of a cut says why the broker is fenced, and needs the space on a phone.
+        let is_cut = view.links.iter().any(|link| link.cut && [link.a, link.b].contains(&id));
+        (marks::is_fenced(view, id) && !is_cut).then(|| "fenced".into())
     }
 }
 

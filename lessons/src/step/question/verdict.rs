@@ -19,7 +19,6 @@ use crate::{
     format::{markdown, scene::Part},
     questions::focus::Shown,
     step::{
-        draw::leader_log,
         picture::{Body, Note, Picture, Tone},
         places,
     },
@@ -55,18 +54,23 @@ enum Weight {
 
 impl QuestionPicture {
     pub(super) fn find_marks(&self, events: &[Event], ending: &ClusterView) -> Vec<Mark> {
-        let mut marks = self.stated_marks(ending);
+        let picture = self.draw(ending, true).picture;
+        let drawn = |mut marks: Vec<Mark>| {
+            marks.retain(|mark| self.place(&picture, ending, &mark.on).is_some());
+            marks
+        };
+        let mut marks = drawn(self.stated_marks(ending));
         if marks.is_empty() {
-            marks.extend(self.probe_mark(events, ending));
+            marks.extend(self.offset_mark(ending).or_else(|| self.probe_mark(events, ending)));
             marks.extend(events.iter().flat_map(|event| self.event_marks(event, ending)));
+            marks = drawn(marks);
         }
         if marks.is_empty() {
-            marks = self.state_marks(ending);
+            marks = drawn(self.state_marks(ending));
         }
 
-        let picture = self.draw(ending, true).picture;
         let mut kept: Vec<Mark> = Vec::new();
-        for mark in marks.into_iter().filter(|mark| self.place(&picture, ending, &mark.on).is_some()) {
+        for mark in marks {
             let repeats =
                 |it: &Mark| it.text == mark.text || it.weight == Weight::Action && mark.weight == Weight::Action;
             if !kept.iter().any(repeats) {
@@ -263,22 +267,24 @@ impl QuestionPicture {
         }
     }
 
-    /// Marks what decides a question about the present: the offset that is its key, or the replicas that are at fault.
+    /// Marks the offset that is the question's key.
+    fn offset_mark(&self, ending: &ClusterView) -> Option<Mark> {
+        let partition = find(ending, self.focus.partition.as_ref()?)?;
+        let key = self.question.options.iter().find(|option| option.right)?;
+        let offset: i64 = key.text.strip_prefix("Offset ")?.parse().ok()?;
+        let on = Target::Log(NodeId(partition.leader), Some(offset));
+        let text = format!("The answer: offset {offset}");
+        Some(Mark { at: ending.at, on, text, tone: Tone::Good, weight: Weight::Answer })
+    }
+
+    /// Marks the replicas that decide a question about the present.
     fn state_marks(&self, view: &ClusterView) -> Vec<Mark> {
         let mark =
             |on, text: &str, tone| Mark { at: self.premise.at, on, text: text.into(), tone, weight: Weight::Answer };
-        let Some(partition) = self.focus.partition.as_ref().and_then(|name| find(view, name)) else {
-            return Vec::new();
-        };
+        let partition = self.focus.partition.as_ref().and_then(|name| find(view, name));
+        let Some(partition) = partition.filter(|_| self.shows(Shown::Replicas)) else { return Vec::new() };
         let leader = NodeId(partition.leader);
-
-        let key = self.question.options.iter().find(|it| it.right && it.text.starts_with("Offset "));
-        if let Some(offset) = key.and_then(|key| key.number).filter(|_| leader_log(view, &partition.name).is_some()) {
-            return vec![mark(Target::Log(leader, Some(offset)), &format!("The answer: offset {offset}"), Tone::Good)];
-        }
-        if !self.shows(Shown::Replicas) {
-            return Vec::new();
-        }
+        let is_unaware = view.replica(leader, &partition.name).is_some_and(|log| !log.is_leader);
 
         let is_below = (partition.isr.len() as i32) < partition.min_insync_replicas;
         let of_replica = |id: &NodeId| {
@@ -287,9 +293,12 @@ impl QuestionPicture {
                 view.links.iter().any(|it| it.cut && [it.a, it.b].iter().all(|end| [*id, leader].contains(end)));
             let (text, tone) = match (*id == leader, partition.isr.contains(id)) {
                 (true, _) if !runs => ("Not responding, but still the leader", Tone::Bad),
+                (true, _) if is_unaware => ("Elected, but has not learned of it yet", Tone::Bad),
                 (true, _) if is_below => ("Its ISR is below `min.insync.replicas`", Tone::Bad),
                 (false, true) if !runs || is_cut => ("Still in the ISR, so `acks=all` waits for it", Tone::Bad),
-                (false, false) if leader.0 >= 0 => ("Outside the ISR, so no write waits for it", Tone::Plain),
+                (false, false) if leader.0 >= 0 && !is_unaware => {
+                    ("Outside the ISR, so no write waits for it", Tone::Plain)
+                }
                 (false, false) if partition.elr.contains(id) => ("Eligible to lead", Tone::Plain),
                 _ => return None,
             };

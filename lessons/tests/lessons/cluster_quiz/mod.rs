@@ -213,12 +213,13 @@ fn a_fork_rejects_a_wrong_rule() {
 }
 
 #[test]
-fn a_verdict_ends_on_the_fault_and_the_state_that_it_is_about() {
+fn a_verdict_ends_on_the_write_or_the_state_that_it_is_about() {
     let bank = bank();
     let world = world("shop", 1, "wait 250ms");
     let reveal = |kind| pose(&only(&bank, kind), Cluster::Simulated(&world), 1).unwrap().question.reveal;
 
-    assert!(matches!(reveal("write-after-crash").actions.last(), Some((_, Action::Kill { .. }))));
+    let actions = reveal("write-after-crash").actions;
+    assert!(matches!(actions[..], [.., (_, Action::Kill { .. }), (_, Action::Type { .. })]), "{actions:?}");
     assert_eq!(reveal("last-readable").then_ms, 0, "the resumed producers would move the high watermark");
 }
 

@@ -94,7 +94,7 @@ pub(crate) fn ClusterQuiz(ClusterQuizProps { snapshot, quiz, whole, shows_whole 
     let leave = lab.clone();
     let header = html! {
         <>
-            <div class="qz-place"><h1>{ "Quiz" }</h1><small>{ subject }if answered > 0 { { format!(" · {right} of {answered} correct") } }</small></div>
+            <div class="qz-place"><h1>{ "Quiz" }</h1><small>if answered > 0 { { format!("{right} of {answered} correct · ") } }{ subject }</small></div>
             <button class="ui-button qz-leave" aria-label={way_back} onclick={move |_| end(&leave)}><Glyph name="x" /><span>{ way_back }</span></button>
         </>
     };
