@@ -213,10 +213,15 @@ fn active() -> Option<Element> {
 fn try_focus(element: &Element) -> bool {
     let Some(control) = element.dyn_ref::<HtmlElement>().filter(|_| !matches(element, FIELDS)) else { return false };
 
+    without_scrolling(control);
+    active().is_some()
+}
+
+/// Focuses `control`, and leaves the page where the reader is.
+pub(crate) fn without_scrolling(control: &HtmlElement) {
     let options = FocusOptions::new();
     options.set_prevent_scroll(true);
     let _ = control.focus_with_options(&options);
-    active().is_some()
 }
 
 fn accessible_name(element: &Element) -> String {

@@ -47,7 +47,7 @@ enum Target {
 enum Weight {
     Detail,
     Consequence,
-    /// The fault or repair that the question describes. Only the first one is marked.
+    /// The fault or repair that the question describes. Only the first kind is marked, on each node that it hits.
     Action,
     Answer,
 }
@@ -72,7 +72,10 @@ impl QuestionPicture {
         let mut kept: Vec<Mark> = Vec::new();
         for mark in marks {
             let repeats =
-                |it: &Mark| it.text == mark.text || it.weight == Weight::Action && mark.weight == Weight::Action;
+                |it: &Mark| match (it.weight, mark.weight) {
+                    (Weight::Action, Weight::Action) => it.text != mark.text || it.on == mark.on,
+                    _ => it.text == mark.text,
+                };
             if !kept.iter().any(repeats) {
                 kept.push(mark);
             }

@@ -79,7 +79,7 @@ pub(super) fn questions(due: &[&Answer]) -> Html {
     let more = missed.split_off(missed.len().min(SHOWN_QUESTIONS));
     let note = match missed.is_empty() {
         true => "Questions that you miss in lessons, Quiz me and interviews appear here.",
-        false => "Your level and your weakest topics come first. A right answer clears a question.",
+        false => "Your level and your weakest topics come first. A right answer removes a question from this list.",
     };
     html! {
         <section class="ui-card rd-card iv-review" id="review" tabindex="-1" aria-label="Review next">

@@ -31,7 +31,7 @@ pub(super) fn RunningStep(InterviewPageProps { snapshot, ui }: &InterviewPagePro
     html! {
         <section class="iv-cluster" id="cluster" tabindex="-1" aria-label="Cluster">
             if let Some(model) = answers::get(open) {
-                <p class="ui-health"><Glyph name="info" /><span>{ formatted(&model.link.caption) }</span></p>
+                <p class="ui-health"><Glyph name="info" /><span><b>{ "For the previous question: " }</b>{ formatted(&model.link.caption) }</span></p>
             }
             if let Some(view) = directed {
                 <StepPicture snapshot={snapshot.clone()} {view} about={partition} {highlights} />

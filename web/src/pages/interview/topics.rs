@@ -53,7 +53,7 @@ pub(super) fn totals(readiness: &Readiness) -> Html {
 
 pub(super) fn rule() -> Html {
     let text = "These counts cover all your lessons, quizzes and interviews. Each question counts once, with your latest answer. \
-        To correct a mistake, answer its question again a day or more later. A lesson's first guesses do not count. \
+        A correction counts here only a day or more after the mistake. A lesson's first guesses do not count. \
         “With all points” counts the answers in which you ticked every key point. These are self-assessed, so they cannot make a \
         topic solid. None of this predicts the result of a real interview.";
     html! { <p class="iv-note rd-rule">{ text }</p> }

@@ -48,7 +48,7 @@ pub(crate) fn ClusterQuiz(ClusterQuizProps { snapshot, quiz, whole, shows_whole 
         if let Some(first) = first
             && (is_lost || is_leaving || phase == Some(Phase::Open))
         {
-            let _ = first.unchecked_ref::<HtmlElement>().focus();
+            crate::base::focus::without_scrolling(first.unchecked_ref::<HtmlElement>());
         }
     });
 

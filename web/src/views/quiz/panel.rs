@@ -34,7 +34,7 @@ pub(crate) fn QuestionPanel(props: &QuestionPanelProps) -> Html {
 
         // Each phase replaces the buttons. But a learner who has acted on the map stays there.
         if let Some(main) = find(".is-primary").filter(|_| !is_open && crate::base::focus::is_unclaimed()) {
-            let _ = main.unchecked_ref::<HtmlElement>().focus();
+            crate::base::focus::without_scrolling(main.unchecked_ref::<HtmlElement>());
         }
     });
 
