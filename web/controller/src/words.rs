@@ -20,7 +20,7 @@ Kafka's tools work here, with their own flags:
 The lab adds commands that break and repair things:
   kill 1, start 1, pause 1, resume 1
   cut 1 2, slow 1 2 300, heal
-  produce orders KEY VALUE, add-consumer
+  produce orders KEY VALUE
   wait 5s
 For more: help all, help COMMAND, or TOOL --help. Tab completes.";
 const WAITS: &str =
@@ -47,7 +47,8 @@ pub(crate) fn help(subject: &str, view: &ClusterView) -> Result<String, String> 
             let kinds = if view.externals.is_empty() { "clients" } else { "clients and other systems" };
             let controllers = ids(model::controllers(view).map(|node| node.id));
             let brokers = ids(model::brokers(view).map(|(node, _)| node.id));
-            Ok(format!("{OVERVIEW}\nBrokers are {brokers}; controllers {controllers}; {kinds} {clients}."))
+            let clients = if clients.is_empty() { clients } else { format!("; {kinds} {clients}") };
+            Ok(format!("{OVERVIEW}\nBrokers are {brokers}; controllers {controllers}{clients}."))
         }
         "all" => Ok(format!("{TOOLS}\n{}", Vec::from_iter(entries).join("\n"))),
         _ => match Vec::from_iter(entries.filter(is_about)) {

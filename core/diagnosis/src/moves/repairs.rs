@@ -16,7 +16,11 @@ pub(super) fn all(situation: &Situation<'_>) -> Vec<Move> {
 
     // A broker needs the quorum in order to register (KIP-631).
     let mut nodes: Vec<&NodeView> = view.nodes.iter().collect();
-    nodes.order_by_key(|it| it.controller.is_none());
+    // Only an eligible replica brings an offline partition back (KIP-966).
+    let headlines = view.headline();
+    let offline = || headlines.iter().map(|it| &it.partition).filter(|it| it.leader < 0);
+    let is_eligible = |id| offline().any(|it| it.isr.contains(&id) || it.elr.contains(&id));
+    nodes.order_by_key(|it| (it.controller.is_none(), !is_eligible(it.id)));
     for node in &nodes {
         let repair = rack(situation, &nodes, node)
             .or_else(|| disks(situation, node))

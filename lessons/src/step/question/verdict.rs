@@ -71,11 +71,10 @@ impl QuestionPicture {
 
         let mut kept: Vec<Mark> = Vec::new();
         for mark in marks {
-            let repeats =
-                |it: &Mark| match (it.weight, mark.weight) {
-                    (Weight::Action, Weight::Action) => it.text != mark.text || it.on == mark.on,
-                    _ => it.text == mark.text,
-                };
+            let repeats = |it: &Mark| match (it.weight, mark.weight) {
+                (Weight::Action, Weight::Action) => it.text != mark.text || it.on == mark.on,
+                _ => it.text == mark.text,
+            };
             if !kept.iter().any(repeats) {
                 kept.push(mark);
             }

@@ -91,8 +91,10 @@ async fn run_lesson(socket: &mut WebSocket, name: &str, secure: bool) -> Outcome
 }
 
 async fn run_socket(socket: &mut WebSocket, cluster: Handle) {
-    let _watching = cluster.watch();
     let mut views = cluster.view.clone();
+    // The last view may be as old as the last watcher.
+    views.mark_unchanged();
+    let _watching = cluster.watch();
     let mut events = cluster.events.subscribe();
     let (done, mut responses) = mpsc::channel::<ServerMessage>(ACTIONS);
     let mut bootstrap = cluster.current_bootstrap.clone();

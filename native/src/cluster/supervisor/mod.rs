@@ -321,7 +321,9 @@ impl Supervisor {
                 if before != after {
                     self.nodes.values().for_each(|node| node.order(Order::Watch { on: after }));
                 }
-                self.publish();
+                if after && !before {
+                    self.request_reports(Reply::FirstView);
+                }
             }
         }
     }
@@ -415,7 +417,7 @@ impl Supervisor {
             // The last subscriber may just have disconnected.
             let _ = self.events.send(Arc::new(std::mem::take(&mut self.untold)));
         }
-        if self.watchers > 0 {
+        if self.watchers > 0 && !self.awaits_first_view() {
             self.publish();
         }
     }

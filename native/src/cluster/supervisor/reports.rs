@@ -33,6 +33,8 @@ pub(super) enum Reply {
     Assignment(oneshot::Sender<Option<ActiveView>>),
     /// Replaces a broker's disk, if the reports show that to be safe.
     ReplaceDisk(NodeId, usize, oneshot::Sender<Result<(), String>>),
+    /// Publishes the view for a first watcher. Unwatched nodes report so seldom that their sessions would seem overdue.
+    FirstView,
 }
 
 impl Supervisor {
@@ -53,6 +55,10 @@ impl Supervisor {
         self.complete_queries();
     }
 
+    pub(super) fn awaits_first_view(&self) -> bool {
+        self.queries.iter().any(|query| matches!(query.reply, Reply::FirstView))
+    }
+
     pub(super) fn complete_queries(&mut self) {
         let now = Instant::now();
         let due: Vec<PendingQuery> =
@@ -67,6 +73,7 @@ impl Supervisor {
                 Reply::Status(reply) => drop(reply.send(self.status(&view))),
                 Reply::Metrics(reply) => drop(reply.send(self.metrics(&view))),
                 Reply::Assignment(reply) => drop(reply.send(assignment.cloned())),
+                Reply::FirstView => self.publish(),
                 Reply::ReplaceDisk(id, number, reply) => {
                     let result =
                         assignment.ok_or_else(no_active_controller).and_then(|_| self.replace_disk(id, number, false));

@@ -69,6 +69,12 @@ impl Console {
         self.queue.iter().filter(|command| !command.text.is_empty()).count()
     }
 
+    /// Ends the block, because a real cluster has rejected a command for this `reason`.
+    pub(super) fn reject(&mut self, reason: &str) {
+        self.print(Line::Rejected(reason.into()));
+        self.cancel();
+    }
+
     /// Drops the rest of the block, and says so.
     pub(super) fn cancel(&mut self) {
         self.superseded = None;

@@ -199,7 +199,7 @@ impl Lab {
             Backend::Sim(_) => Vec::new(),
         };
         for error in rejected {
-            self.0.state.borrow_mut().console.cancel();
+            self.0.state.borrow_mut().console.reject(&error);
             self.notify_error(error);
         }
         self.0.state.borrow_mut().begin_live_lesson();

@@ -14,7 +14,8 @@ fn a_loss_is_a_problem_until_soon_after_its_repair() {
     let lost = format!("{} acknowledged records", Outcome::of(&run.world).lost);
 
     assert_eq!(run.line(), format!("The cluster lost {lost}: its replicas are in sync again"));
-    assert!(run.diagnosis().why(&run.view, &run.events).contains(&lost));
+    let why = run.diagnosis().why(&run.view, &run.events);
+    assert!(why.contains(&lost) && why.contains("With acks=all and min.insync.replicas=2"), "{why}");
     assert_eq!(run.health().cause, "all replicas are in sync", "a lesson does not reveal the loss");
 
     run.wait(15_000);

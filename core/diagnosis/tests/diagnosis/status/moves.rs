@@ -209,3 +209,10 @@ fn a_group_leads_with_a_rebalance() {
         assert_eq!(visit.labels(), "Add a consumer, Kill consumer A, Slow consumer A");
     }
 }
+
+#[test]
+fn the_first_repair_of_an_offline_partition_starts_an_eligible_replica() {
+    let mut visit = Visit::new("topic orders partitions=1 rf=3,opens=15000", 1);
+    visit.run.script(&["kill 1", "12s", "kill 2", "12s", "kill 3", "12s"]);
+    assert!(visit.labels().starts_with("Start broker 3"), "{}", visit.labels());
+}
