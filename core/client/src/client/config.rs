@@ -350,7 +350,9 @@ impl ConsumerConfig {
             max_age_ms: self.metadata_max_age_ms,
             retry_backoff_ms: self.retry_backoff_ms,
             retry_backoff_max_ms: self.retry_backoff_max_ms,
-            auto_creation_from_ms: self.allow_auto_topic_creation.then_some(self.auto_creation_from_ms),
+            // A subscription by pattern asks for topics by their IDs, which creates none (`ConsumerMetadata`).
+            auto_creation_from_ms: (self.allow_auto_topic_creation && self.pattern.is_none())
+                .then_some(self.auto_creation_from_ms),
         }
     }
 }

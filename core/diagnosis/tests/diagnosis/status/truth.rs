@@ -72,13 +72,13 @@ fn a_cluster_without_acks_all_is_not_told_about_it() {
 
 #[test]
 fn a_deleted_topic_returns_unless_the_brokers_forbid_it() {
-    let mut run = Run::after(&format!("{SHOP},opens=15000"), &["admin delete-topic orders", "wait 8s"]);
+    let mut run = Run::after(&format!("{SHOP},opens=15000"), &["admin delete-topic orders", "8s"]);
     assert_eq!(run.view.headline().iter().filter(|it| it.partition.name.topic == "orders").count(), 1);
     assert_eq!(run.health().level, Level::Healthy, "{}", run.line());
 
     run = Run::after(
         &format!("auto.create.topics.enable=false,{SHOP},opens=15000"),
-        &["admin delete-topic orders", "wait 8s"],
+        &["admin delete-topic orders", "8s"],
     );
     assert!(run.line().contains("the topic orders does not exist"), "{}", run.line());
 }
