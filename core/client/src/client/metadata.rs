@@ -150,6 +150,10 @@ impl Metadata {
         self.topics.iter().find(|(_, t)| t.id == id).map(|(name, _)| name.as_str())
     }
 
+    pub(super) fn id_of(&self, name: &str) -> Option<Uuid> {
+        self.topics.get(name).map(|t| t.id)
+    }
+
     pub(super) fn leader(&self, topic: &str, partition: i32) -> Option<Leader> {
         self.topics.get(topic)?.partitions.get(usize::try_from(partition).ok()?).copied().filter(|l| l.id >= 0)
     }

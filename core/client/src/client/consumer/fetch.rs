@@ -3,12 +3,13 @@
 use bytes::Bytes;
 use lab_common::{
     bug,
-    id::{Endpoint, TopicPartition},
+    id::{Endpoint, TopicPartition, Uuid},
+    sorted::SortedMap,
 };
 use lab_protocol::wire::{
     batch::{self, AbortedFilter, Batch, BatchError},
     error::ErrorCode,
-    fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData},
+    fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
     frame,
 };
 use lab_runtime::{machine::Ctx, trace::EventKind};
@@ -61,7 +62,7 @@ impl Consumer {
                     ..FetchPartition::default()
                 };
                 selected.push((partition.clone(), requested.fetch_offset));
-                match request.topics.iter_mut().find(|t| t.topic == partition.topic) {
+                match request.topics.last_mut().filter(|t| t.topic == partition.topic) {
                     Some(topic) => topic.partitions.push(requested),
                     None => {
                         let topic_id = self.metadata.topic(&partition.topic).map_or_else(Default::default, |t| t.id);
@@ -99,13 +100,22 @@ impl Consumer {
             let address = Endpoint { host: endpoint.host.clone(), port: endpoint.port as u16 };
             self.links.add_broker(endpoint.node_id, address);
         }
+        // From version 13, a response has a topic's ID instead of its name (KIP-516).
+        let mut results = SortedMap::new();
+        for topic in &response.responses {
+            results.extend(
+                topic.partitions.iter().map(|p| ((topic.topic.as_str(), topic.topic_id, p.partition_index), p)),
+            );
+        }
         for (partition, fetch_offset) in partitions {
             // Ignore a stale response: the partition was revoked and reassigned, and may have been fetched from another
             // leader since (`FetchCollector.handleInitializeSuccess`).
             if self.positions.get(partition).is_none_or(|position| position.requested_offset != Some(*fetch_offset)) {
                 continue;
             }
-            match self.find_partition_data(&response, partition) {
+            let by_name = (partition.topic.as_str(), Uuid::ZERO, partition.partition);
+            let by_id = self.metadata.id_of(&partition.topic).map(|id| ("", id, partition.partition));
+            match results.get(&by_name).or_else(|| results.get(&by_id?)) {
                 Some(result) => self.handle_partition_data(ctx, from, partition, result),
                 // A throttled response is empty. The connection waits for the throttle time (KIP-219).
                 None if response.throttle_time_ms > 0 => {
@@ -115,17 +125,6 @@ impl Consumer {
                 None => self.retry_later(ctx, partition, ErrorCode::UnknownServerError),
             }
         }
-    }
-
-    fn find_partition_data<'a>(
-        &self,
-        response: &'a FetchResponse,
-        partition: &TopicPartition,
-    ) -> Option<&'a PartitionData> {
-        let topic = response.responses.iter().find(|t| {
-            t.topic == partition.topic || self.metadata.name_of(t.topic_id) == Some(partition.topic.as_str())
-        })?;
-        topic.partitions.iter().find(|p| p.partition_index == partition.partition)
     }
 
     fn handle_partition_data(

@@ -1,7 +1,7 @@
 //! Looks up a partition's starting offset from its leader with ListOffsets (`OffsetFetcher`).
 
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     error::ErrorCode,
     frame,
@@ -36,7 +36,7 @@ impl Consumer {
                     timestamp: position.reset_to.expect("the partition has a reset target"),
                 };
                 selected.push((partition.clone(), requested.timestamp));
-                match request.topics.iter_mut().find(|t| t.name == partition.topic) {
+                match request.topics.last_mut().filter(|t| t.name == partition.topic) {
                     Some(topic) => topic.partitions.push(requested),
                     None => {
                         let name = partition.topic.clone();
@@ -56,12 +56,12 @@ impl Consumer {
         frame: &Bytes,
     ) {
         let response = frame::parse_response::<ListOffsetsRequest>(version, frame).map(|(_, response)| response);
+        let mut results = SortedMap::new();
+        for topic in response.iter().flat_map(|response| &response.topics) {
+            results.extend(topic.partitions.iter().map(|p| ((topic.name.as_str(), p.partition_index), p)));
+        }
         for (partition, timestamp) in partitions {
-            let result = response.as_ref().ok().and_then(|response| {
-                let topic = response.topics.iter().find(|t| t.name == partition.topic)?;
-                topic.partitions.iter().find(|p| p.partition_index == partition.partition)
-            });
-            match result {
+            match results.get(&(partition.topic.as_str(), partition.partition)) {
                 // The partition was revoked while the request was in flight.
                 _ if !self.positions.contains_key(partition) => {}
                 // A seek happened while the request was in flight.

@@ -144,7 +144,7 @@ impl Membership {
                 committed_leader_epoch: reached.leader_epoch,
                 committed_metadata: Some(String::new()),
             };
-            match topics.iter_mut().find(|t| t.name == partition.topic) {
+            match topics.last_mut().filter(|t| t.name == partition.topic) {
                 Some(topic) => topic.partitions.push(part),
                 None => topics.push(OffsetCommitRequestTopic {
                     name: partition.topic.clone(),
