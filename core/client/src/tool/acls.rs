@@ -81,7 +81,7 @@ pub(super) fn questions(flags: &Flags) -> Result<Vec<String>, Stop> {
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     match action(flags)? {
-        "add" => add(flags, cluster, out),
+        "add" => add(flags, cluster),
         "remove" => remove(flags, cluster),
         _ => list(flags, cluster, out),
     }
@@ -118,7 +118,7 @@ fn action(flags: &Flags) -> Result<&'static str, Stop> {
     }
 }
 
-fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let pattern_type = pattern_type(flags)?;
     if matches!(pattern_type, PatternType::Any | PatternType::Match) {
         return misused(format!(
@@ -129,14 +129,14 @@ fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     if selected.values().any(SortedSet::is_empty) {
         return misused("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
     }
-    for (pattern, entries) in selected {
-        let existing = describe(cluster, pattern.filter())?.remove(&pattern).unwrap_or_default();
+    let added = cluster.each(selected, |(pattern, entries), _, cluster, out| {
+        let existing = describe(cluster, pattern.filter())?.remove(pattern).unwrap_or_default();
         for entry in entries.intersection(&existing) {
             writeln!(out, "Acl (pattern={pattern}, entry={entry}) already exists.")?;
         }
         let missing: SortedSet<Entry> = entries.difference(&existing).cloned().collect();
         if missing.is_empty() {
-            continue;
+            return Ok(());
         }
         writeln!(out, "Adding ACLs for resource `{pattern}`: \n {}", lines(&missing))?;
         let creations = missing.into_iter().map(|entry| pattern.bind(entry).to_creation()).collect();
@@ -144,25 +144,24 @@ fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
             cluster.request("createAcls", Destination::Any, &CreateAclsRequest { creations }, |response| {
                 first(&response.results, |result| result.error_code)
             })?;
-        response
-            .results
-            .into_iter()
-            .try_for_each(|result| check(result.error_code, result.error_message.as_deref()))?;
-        cluster.checkpoint();
-    }
-    Ok(())
+        response.results.into_iter().try_for_each(|result| check(result.error_code, result.error_message.as_deref()))
+    });
+    added.map(drop)
 }
 
 fn remove(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
-    for (at, (pattern, entries)) in requested(flags)?.into_iter().enumerate() {
-        if !flags.has("force") && flags.answers.get(at) != Some(&true) {
-            continue;
-        }
+    let is_forced = flags.has("force");
+    let confirmed =
+        requested(flags)?.into_iter().enumerate().filter(|(at, _)| is_forced || flags.answers.get(*at) == Some(&true));
+    let removed = cluster.each(confirmed, |(_, (pattern, entries)), _, cluster, _| {
         let filter = |Entry { principal, host, operation, permission }| {
             AclFilter { principal: Some(principal), host: Some(host), operation, permission, ..pattern.filter() }.into()
         };
-        let filters =
-            if entries.is_empty() { vec![pattern.filter().into()] } else { entries.into_iter().map(filter).collect() };
+        let filters = if entries.is_empty() {
+            vec![pattern.filter().into()]
+        } else {
+            entries.iter().cloned().map(filter).collect()
+        };
         let response = cluster.request("deleteAcls", Destination::Any, &DeleteAclsRequest { filters }, |response| {
             first(&response.filter_results, |result| result.error_code)
         })?;
@@ -170,17 +169,17 @@ fn remove(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
             check(result.error_code, result.error_message.as_deref())?;
             result.matching_acls.into_iter().try_for_each(|acl| check(acl.error_code, acl.error_message.as_deref()))?;
         }
-        cluster.checkpoint();
-    }
-    Ok(())
+        Ok(())
+    });
+    removed.map(drop)
 }
 
 fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (patterns, principals) = (patterns(flags)?, principals(flags, "principal")?);
     let mut acls = if patterns.is_empty() { describe(cluster, AclFilter::default())? } else { Acls::new() };
-    for pattern in patterns {
-        acls.append(&mut describe(cluster, pattern.filter())?);
-    }
+    acls.extend(
+        cluster.each(patterns, |pattern, _, cluster, _| describe(cluster, pattern.filter()))?.into_iter().flatten(),
+    );
     if principals.is_empty() {
         print_acls(&acls, None, out)?;
     }

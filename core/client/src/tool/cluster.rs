@@ -4,13 +4,18 @@
 //! served from a cache, and the first request without a cached response ends the run with [`Stop::Waits`]. A tool must
 //! therefore be deterministic: its requests and output depend only on its flags and these responses.
 //!
+//! A rerun repeats all earlier work, so a tool must not send a request for each group, topic or partition from a plain
+//! loop. It uses [`Cluster::each`] or [`Cluster::each_batch`], which rerun only the current item.
+//!
 //! If a broker is unreachable or reports a transient error, the responses since the last checkpoint are discarded. The
-//! next run therefore repeats the lookup that led to that broker.
+//! next run therefore repeats the lookup that led to that broker. Output is held back until the next checkpoint.
+
+mod steps;
 
 use std::fmt;
 
 use bytes::Bytes;
-use lab_common::{id::Endpoint, printable::printable, sorted::SortedMap};
+use lab_common::{id::Endpoint, printable::printable, sorted::SortedMap, work};
 use lab_protocol::wire::{
     api::Request,
     error::ErrorCode,
@@ -22,10 +27,9 @@ use lab_runtime::{
     net::{NetworkEvent, NetworkSettings},
 };
 
-use super::{
-    admin::{API_TIMEOUT_MS, AdminError, Destination, Transport, is_transient},
-    streams::Out,
-};
+pub(super) use self::steps::Main;
+use self::steps::{Loop, Value};
+use super::admin::{API_TIMEOUT_MS, AdminError, Destination, Transport, is_transient};
 use crate::client::{AdminConfig, Links};
 
 /// The reason why a command-line tool returned early: it failed, it was used wrongly, or it needs a response. Tools
@@ -109,7 +113,7 @@ impl AdminSettings {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 enum CachedResponse {
     Frame {
         version: i16,
@@ -117,64 +121,72 @@ enum CachedResponse {
     },
     /// The request failed without a response.
     Nothing(ToolError),
+    /// The results of a finished [`Cluster::each`].
+    Loop(Result<Vec<Value>, Stop>),
 }
 
-/// An admin tool's connections and the responses received so far. A tool cannot block, so it is rerun from the start
-/// after each response, and reads the earlier responses from this cache.
-#[derive(Clone, Debug)]
-pub(super) struct ResponseCache {
-    links: Links<()>,
-    /// The seed of the tool's own random values, which must be the same in each run.
-    pub seed: u64,
-    began_ms: u64,
+/// The state of the code that a response reruns: a tool's main function, or one step of a loop.
+#[derive(Clone, Default)]
+struct Task {
     responses: Vec<CachedResponse>,
     /// The length of `responses` when the newest response arrived, until a Metadata response there has been applied.
     newest: Option<usize>,
-    under_way: bool,
     /// The number of responses cached at the last [`Cluster::checkpoint`]. A retriable error discards only the
     /// responses after these, and their requests are sent again.
     kept: usize,
     /// The time at which the tool began to retry. It stops retrying `api_timeout_ms` later.
     /// `Cluster::checkpoint` resets this to `None`.
     restarted_ms: Option<u64>,
-    /// The broker to which the pending request must go, and whether the connection to it has failed.
-    target: Option<(i32, bool)>,
     /// Whether a broker has responded with NOT_CONTROLLER, so that the controller must be looked up.
     seeks_controller: bool,
+    /// The length of the output that earlier runs have printed, and that a rerun therefore skips.
+    printed_bytes: usize,
+}
+
+/// An admin tool's connections and the responses received so far. A tool cannot block, so it is rerun after each
+/// response, and reads the earlier responses from this cache.
+#[derive(Clone)]
+pub(super) struct ResponseCache {
+    links: Links<()>,
+    /// The seed of the tool's own random values, which must be the same in each run.
+    pub seed: u64,
+    /// The Unix time at which the tool started. Unlike the current time, it selects the same requests in each run.
+    pub start_wall_ms: i64,
+    began_ms: u64,
+    task: Task,
+    /// The loops that enclose `task`, with the innermost last.
+    loops: Vec<Loop>,
+    under_way: bool,
+    /// The broker to which the pending request must go, and whether the connection to it has failed.
+    target: Option<(i32, bool)>,
     api_timeout_ms: u64,
     retry_backoff_ms: u64,
-    /// The warnings from parsing the tool's settings. The tool is rerun after each response, and each run's output must
-    /// start with these warnings.
-    pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
 }
 
 impl ResponseCache {
-    pub(super) fn new(client: &AdminConfig, settings: AdminSettings, warnings: Out, now_ms: u64) -> Self {
+    pub(super) fn new(client: &AdminConfig, settings: AdminSettings, ctx: &Ctx<'_>) -> Self {
         let links =
             Links::new(&client.bootstrap, settings.network, &client.security, fastrand::Rng::with_seed(client.seed));
         Self {
             links,
             seed: client.seed,
             wake_ms: None,
-            began_ms: now_ms,
-            responses: Vec::new(),
-            newest: None,
+            start_wall_ms: ctx.now.wall_ms,
+            began_ms: ctx.ms(),
+            task: Task::default(),
+            loops: Vec::new(),
             under_way: false,
-            kept: 0,
-            restarted_ms: None,
             target: None,
-            seeks_controller: false,
             api_timeout_ms: settings.api_timeout_ms,
             retry_backoff_ms: settings.retry_backoff_ms,
-            warnings,
             not_before_ms: 0,
         }
     }
 
     /// Handles a network or timer input, and caches any response. Returns `true` if no request is in flight. The caller
-    /// should then rerun the admin tool from the start, so that it continues with the cached responses.
+    /// should then [resume](Self::resume) the admin tool.
     pub(super) fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
         self.links.handle(ctx, input);
         self.links.expire(ctx);
@@ -182,8 +194,8 @@ impl ResponseCache {
             match event {
                 NetworkEvent::Answer { version, frame, .. } => {
                     (self.under_way, self.target, self.began_ms) = (false, None, ctx.ms());
-                    self.responses.push(CachedResponse::Frame { version, frame });
-                    self.newest = Some(self.responses.len());
+                    self.task.responses.push(CachedResponse::Frame { version, frame });
+                    self.task.newest = Some(self.task.responses.len());
                 }
                 NetworkEvent::Lost { .. } => self.schedule_retry(ctx.ms()),
                 NetworkEvent::Disconnected { node, .. } => {
@@ -206,13 +218,13 @@ impl ResponseCache {
     /// Discards the responses since the last checkpoint, so that their requests are sent again after the backoff.
     fn restart(&mut self, now_ms: u64) {
         // The deadline includes the time that the failed request took.
-        self.restarted_ms.get_or_insert(self.began_ms);
-        self.responses.truncate(self.kept);
+        self.task.restarted_ms.get_or_insert(self.began_ms);
+        self.task.responses.truncate(self.task.kept);
         self.schedule_retry(now_ms);
     }
 
     fn is_past_retry_deadline(&self, now_ms: u64) -> bool {
-        self.restarted_ms.is_some_and(|at_ms| now_ms >= at_ms + self.api_timeout_ms)
+        self.task.restarted_ms.is_some_and(|at_ms| now_ms >= at_ms + self.api_timeout_ms)
     }
 
     /// Starts the first request's timeout at `now_ms`, so that it excludes the time spent waiting for the user.
@@ -226,7 +238,7 @@ impl ResponseCache {
 
     fn fail_request(&mut self, code: ErrorCode, why: &str) {
         self.target = None;
-        self.responses.push(CachedResponse::Nothing(ToolError { code, text: printable(why).into() }));
+        self.task.responses.push(CachedResponse::Nothing(ToolError { code, text: printable(why).into() }));
     }
 
     pub(crate) fn deadline_ms(&self) -> Option<u64> {
@@ -250,6 +262,8 @@ pub(super) struct Cluster<'a, 'b> {
     next: usize,
     /// Whether a request of this run has returned [`Stop::Waits`].
     is_waiting: bool,
+    /// The loop at whose start this run has ended.
+    started: Option<Loop>,
 }
 
 impl Transport for Cluster<'_, '_> {
@@ -268,7 +282,7 @@ impl Transport for Cluster<'_, '_> {
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Stop> {
         let to = match to {
-            Destination::Controller if self.memory.seeks_controller => {
+            Destination::Controller if self.memory.task.seeks_controller => {
                 match self.metadata(call, Some(&[]))?.controller_id {
                     ..0 => Destination::Any,
                     id => Destination::Broker(id),
@@ -276,23 +290,25 @@ impl Transport for Cluster<'_, '_> {
             }
             to => to,
         };
-        if self.next == self.memory.responses.len()
+        if self.next == self.memory.task.responses.len()
             && let Some(peer) = self.ready(call, to)
             && let Err(why) = self.send(peer, limit, request)
         {
             self.memory.fail_request(ErrorCode::UnsupportedVersion, &why);
         }
-        let response = match self.memory.responses.get(self.next) {
+        let response = match self.memory.task.responses.get(self.next) {
             None => return self.wait(),
             Some(CachedResponse::Frame { version, frame }) => {
-                frame::parse_response::<R>(*version, frame).map(|(_, response)| response)
+                work::count(frame.len());
+                frame::parse_response::<R>(*version, frame).ok()
             }
+            Some(CachedResponse::Loop(_)) => None,
             Some(CachedResponse::Nothing(rejection)) => {
                 self.next += 1;
                 return Err(Stop::Failed(rejection.clone()));
             }
         };
-        let Ok(response) = response else { return failed("Cannot parse the broker's response") };
+        let Some((_, response)) = response else { return failed("Cannot parse the broker's response") };
         self.accept(error(&response))?;
         Ok(response)
     }
@@ -326,7 +342,7 @@ impl Transport for Cluster<'_, '_> {
         let metadata = self.request(call, Destination::Any, &request, |_| 0)?;
         // Only the newest response updates the addresses, because cached ones may be stale. It does so once: a
         // rerun would close the connection to a bootstrap server that the tool has since fallen back to (KIP-899).
-        if self.memory.newest.take_if(|newest| *newest == self.next).is_some() {
+        if self.memory.task.newest.take_if(|newest| *newest == self.next).is_some() {
             let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
             let brokers: SortedMap<i32, Endpoint> =
                 metadata.brokers.iter().map(|broker| (broker.node_id, endpoint(&broker.host, broker.port))).collect();
@@ -346,16 +362,16 @@ impl Transport for Cluster<'_, '_> {
 }
 
 impl<'a, 'b> Cluster<'a, 'b> {
-    pub(super) fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
-        Self { ctx, memory, next: 0, is_waiting: false }
+    fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
+        Self { ctx, memory, next: 0, is_waiting: false, started: None }
     }
 
     /// Marks the requests made so far as final, so that they are never sent again. Without this, a retry resends
     /// every request since the previous checkpoint. Call it after a change that must not be applied twice. A broker that
     /// was looked up earlier must be looked up again afterwards.
     pub(super) fn checkpoint(&mut self) {
-        if self.next > self.memory.kept {
-            (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
+        if self.next > self.memory.task.kept {
+            (self.memory.task.kept, self.memory.task.restarted_ms) = (self.next, None);
         }
     }
 
@@ -401,7 +417,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
     /// role may move to another broker. If the user named it, the tool returns to it until the deadline.
     fn is_broker_ready(&mut self, call: &str, id: i32) -> bool {
         let (now_ms, is_known) = (self.ctx.ms(), id < 0 || self.memory.links.knows(id));
-        if !is_known && self.memory.restarted_ms.is_none() {
+        if !is_known && self.memory.task.restarted_ms.is_none() {
             let why = format!("Broker {id} is not among the live brokers. Call: {call}");
             self.memory.fail_request(ErrorCode::None, &why);
         } else if is_known && self.memory.target.take() != Some((id, true)) {
@@ -428,13 +444,13 @@ impl<'a, 'b> Cluster<'a, 'b> {
     /// then resends all requests since the last `checkpoint`, until the API timeout expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         self.next += 1;
-        let is_newest = self.next == self.memory.responses.len() && self.next > self.memory.kept;
+        let is_newest = self.next == self.memory.task.responses.len() && self.next > self.memory.task.kept;
         if !is_transient(code) || !is_newest || self.memory.is_past_retry_deadline(self.ctx.ms()) {
             return Ok(());
         }
         // Looking up the controller changes the sequence of requests, so it is safe only if no cached responses are
         // kept.
-        self.memory.seeks_controller |= code == ErrorCode::NotController.code() && self.memory.kept == 0;
+        self.memory.task.seeks_controller |= code == ErrorCode::NotController.code() && self.memory.task.kept == 0;
         self.memory.restart(self.ctx.ms());
         self.wait()
     }

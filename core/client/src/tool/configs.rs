@@ -176,7 +176,7 @@ fn pairs(text: &str) -> impl Iterator<Item = &str> {
 
 fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (_, word, resource_type) = entity.kind;
-    let metadata = cluster.metadata("listTopics", None)?;
+    let metadata = cluster.metadata("listTopics", (resource_type != TOPIC).then_some(&[]))?;
     let topics = || metadata.topics.iter().filter_map(|topic| topic.name.clone());
     let names: Vec<String> = match &entity.name {
         Some(name) if word == "topic" && !topics().any(|topic| topic == *name) => {
@@ -188,21 +188,41 @@ fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: 
         None if word == "group" => admin::list_groups(cluster)?.into_iter().map(|(group, _)| group.group_id).collect(),
         None => metadata.brokers.iter().map(|broker| broker.node_id.to_string()).chain([String::new()]).collect(),
     };
-    for name in names {
-        let mut configs = admin::describe_configs(cluster, resource_type, &name, true)?;
+    let kind = entity.kind;
+    if resource_type == BROKER {
+        // Each broker describes itself. If one fails, the list of brokers is looked up again.
+        return names.chunks(1).try_for_each(|name| describe_batch(kind, name, flags, cluster, out));
+    }
+    cluster
+        .each_batch(&names, move |names, flags, cluster, out| describe_batch(kind, names, flags, cluster, out))
+        .map(drop)
+}
+
+fn describe_batch(
+    (_, word, resource_type): EntityType,
+    names: &[String],
+    flags: &Flags,
+    cluster: &mut Cluster<'_, '_>,
+    out: &mut Out,
+) -> Result<(), Stop> {
+    for (name, configs) in
+        names.iter().zip(admin::describe_configs_of(cluster, resource_type, &admin::strs(names), true)?)
+    {
+        let mut configs = configs?;
         let which = if flags.has("all") { "All" } else { "Dynamic" };
         match name.as_str() {
             "" => writeln!(out, "Default configs for brokers in the cluster are:")?,
             name => writeln!(out, "{which} configs for {word} {} are:", printable(name))?,
         }
-        configs.order_by(|a, b| a.name.cmp(&b.name));
-        let is_own = |config: &&Config| match (word, name.as_str()) {
+        let is_own = |config: &Config| match (word, name.as_str()) {
             ("topic", _) => config.config_source == 1,
             ("broker", "") => config.config_source == 3,
             ("broker", _) => config.config_source == 2,
             _ => config.config_source == 8,
         };
-        for config in configs.iter().filter(|config| flags.has("all") || is_own(config)) {
+        configs.retain(|config| flags.has("all") || is_own(config));
+        configs.order_by(|a, b| a.name.cmp(&b.name));
+        for config in &configs {
             print(config, out)?;
         }
     }

@@ -25,13 +25,9 @@ impl Tool {
         let Work::Asks(cache) = &mut self.work else { return };
         if let Some(question) = self.confirmation.questions.get(self.flags.answers.len()) {
             self.out.push_str(question);
-            // The console is redrawn on each run, and should still show the question.
-            if self.screen.is_some() {
-                cache.warnings.push_str(question);
-            }
         } else {
             cache.restart_timeout(ctx.ms());
-            self.rerun(ctx);
+            self.resume(ctx);
         }
     }
 

@@ -7,7 +7,12 @@ pub(super) mod reset;
 
 use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable, sorted::SortedSet, text::capitalize};
+use lab_common::{
+    id::TopicPartition,
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+    text::capitalize,
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     list_groups::ListedGroup,
@@ -19,6 +24,7 @@ use lab_protocol::wire::{
 use super::{
     Run, Spec,
     admin::{self, AdminError, Destination, Transport},
+    changes::delete_groups,
     cluster::{Cluster, Stop, ToolError, check, misused},
     errors::exception,
     flags::Flags,
@@ -76,10 +82,10 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         return misused(format!("Option [{action}] takes one of these options: [all-groups], [group]"));
     }
     match action {
-        "describe" => groups.iter().try_for_each(|group| describe::describe(flags, group, cluster, out)),
+        "describe" => cluster.each_batch(&groups, describe::describe).map(drop),
         "delete" => delete(&groups, cluster, out),
         "reset-offsets" => reset::reset(flags, &groups, cluster, out),
-        _ => groups.iter().try_for_each(|group| delete_offsets(flags, group, cluster, out)),
+        _ => cluster.each(groups, |group, flags, cluster, out| delete_offsets(flags, group, cluster, out)).map(drop),
     }
 }
 
@@ -132,6 +138,14 @@ pub(super) fn groups_of_type(group_type: &str, cluster: &mut Cluster<'_, '_>) ->
     Ok(groups.filter(|group| group.group_type.eq_ignore_ascii_case(group_type)).collect())
 }
 
+/// Returns the state of each group of `group_type`, by group ID.
+pub(super) fn states_of_type(
+    group_type: &str,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<SortedMap<String, String>, Stop> {
+    Ok(groups_of_type(group_type, cluster)?.into_iter().map(|group| (group.group_id, group.group_state)).collect())
+}
+
 /// Returns the groups that `--group` names for `action`, or with `--all-groups`, all groups of `group_type`.
 pub(super) fn selected_groups(
     flags: &Flags,
@@ -150,9 +164,9 @@ pub(super) fn selected_groups(
 
 fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (mut deleted, mut failed) = (Vec::new(), String::new());
-    for group in groups {
-        let name = printable(group);
-        match admin::with_group_coordinator(cluster, group, |cluster, at| admin::delete_group(cluster, group, at)) {
+    for (group, result) in delete_groups(groups, cluster)? {
+        let name = printable(&group);
+        match result {
             Ok(()) => deleted.push(format!("'{name}'")),
             Err(AdminError::Rejected { code, .. }) => {
                 let why = exception(&ToolError::new(code, None));

@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use lab_common::order::Order;
+use lab_common::{order::Order, sorted::SortedSet};
 use lab_protocol::wire::describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResult};
 
 use super::{
@@ -68,7 +68,8 @@ pub(super) fn dirs(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<Des
 
 fn print(flags: &Flags, dir: &DescribeLogDirsResult) -> String {
     let list = flags.value("topic-list").unwrap_or_default();
-    let is_selected = |topic: &str| list.is_empty() || list.split(',').any(|requested| requested.trim() == topic);
+    let requested: SortedSet<&str> = list.split(',').map(str::trim).collect();
+    let is_selected = |topic: &str| list.is_empty() || requested.contains(topic);
     let mut partitions = Vec::new();
     for topic in dir.topics.iter().filter(|topic| is_selected(&topic.name)) {
         for p in &topic.partitions {

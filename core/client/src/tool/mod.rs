@@ -11,7 +11,7 @@
 //!
 //! 1. Write a file in `core/client/src/tool` with a `Spec`: the tool's name, its flags as one string, and its `run`
 //!    function. `core/client/src/tool/cluster.rs` explains how that function sends requests as sequential code without
-//!    blocking.
+//!    blocking. Add each of its commands that handles many groups or topics to `core/tests/engine/many/tools.rs`.
 //! 2. Put operations that return data in `core/client/src/tool/admin`, as functions over a `Transport`. Native commands
 //!    such as `kafka-lab groups` call the same functions, so a tool keeps only its flags and output.
 //! 3. Add the `Spec` to `TOOLS` in this file, and any subcommands to `SUBCOMMANDS`.
@@ -25,6 +25,7 @@ pub mod admin;
 pub mod block;
 pub mod format;
 
+mod changes;
 mod cluster;
 mod complete;
 mod confirm;
@@ -88,7 +89,7 @@ pub use streams::{Out, Stream};
 pub use touched::Touched;
 
 use self::{
-    cluster::{AdminSettings, Cluster, ResponseCache, Stop, ToolError, failed, misused},
+    cluster::{AdminSettings, Main, ResponseCache, Stop, ToolError, failed, misused},
     confirm::Confirmation,
     consume::ConsumeLoop,
     flags::Flags,
@@ -162,7 +163,7 @@ impl Spec {
 
 enum Run {
     /// An admin tool, which sends requests, prints the result and exits. Holds the tool's main function.
-    Asks(fn(&Flags, &mut Cluster<'_, '_>, &mut Out) -> Result<(), Stop>),
+    Asks(Main),
     Produces,
     /// A console consumer. Holds the function that starts its consumer.
     Consumes(consume::StartSource),
@@ -369,7 +370,7 @@ impl Tool {
                 if let Some(timeout_ms) = flags.number("timeout")? {
                     settings.set_timeout(timeout_ms);
                 }
-                Work::Asks(Box::new(ResponseCache::new(&client, settings, std::mem::take(out), ctx.ms())))
+                Work::Asks(Box::new(ResponseCache::new(&client, settings, ctx)))
             }
             Run::Produces => Work::Produces(Box::new(produce::start(flags, &client, is_piped, ctx, out)?)),
             Run::Consumes(start) => {
@@ -380,14 +381,10 @@ impl Tool {
         Ok(())
     }
 
-    /// Runs an admin tool's main function again from the start, until it finishes or needs a response that has not
-    /// arrived. This is how the tool resumes after waiting: requests that it made in earlier runs are answered from a
-    /// cache.
-    fn rerun(&mut self, ctx: &mut Ctx<'_>) {
-        let (Run::Asks(run), Work::Asks(cache)) = (&self.spec.run, &mut self.work) else { return };
-        self.out = cache.warnings.clone();
-        self.screen.iter_mut().for_each(String::clear);
-        match run(&self.flags, &mut Cluster::new(ctx, cache), &mut self.out) {
+    /// Continues an admin tool until it finishes or needs a response that has not arrived.
+    fn resume(&mut self, ctx: &mut Ctx<'_>) {
+        let (Run::Asks(main), Work::Asks(cache)) = (&self.spec.run, &mut self.work) else { return };
+        match cache.resume(ctx, *main, &self.flags, &mut self.out) {
             Err(Stop::Waits) => return cache.update_deadline(ctx.ms()),
             Err(why) => self.fail(why),
             Ok(()) => self.work = Work::Done,
@@ -438,7 +435,7 @@ impl Machine for Tool {
             }
             Work::Asks(cache) => {
                 if cache.handle(ctx, &input) {
-                    self.rerun(ctx);
+                    self.resume(ctx);
                 }
                 false
             }

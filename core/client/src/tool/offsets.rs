@@ -3,7 +3,7 @@
 
 use std::{fmt::Write, ops::Range};
 
-use lab_common::{id::TopicPartition, order::Order, pattern::Pattern, printable::printable};
+use lab_common::{id::TopicPartition, order::Order, pattern::Pattern, printable::printable, sorted::SortedSet};
 use lab_protocol::wire::{
     api::ApiKey,
     error::ErrorCode,
@@ -61,12 +61,15 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     if partitions.is_empty() {
         return failed("Could not match any topic-partitions with the specified filters");
     }
+    let leaders: Leaders = partitions.iter().filter(|(_, leader)| *leader >= 0).cloned().collect();
+    check_support(cluster, &leaders, time)?;
+    let offsets = admin::list_offsets(cluster, &leaders, time, OnPartitionError::Fail)?;
     for (partition, leader) in partitions {
         let topic = printable(&partition.topic);
         if leader < 0 {
             let why = default_message(ErrorCode::LeaderNotAvailable);
             out.error(&format!("Skip getting offsets for topic-partition {topic}-{}: {why}", partition.partition));
-        } else if let offset @ 0.. = offset(cluster, &partition, leader, time)? {
+        } else if let Some(offset @ 0..) = offsets.get(&partition) {
             writeln!(out, "{topic}:{}:{offset}", partition.partition)?;
         }
     }
@@ -127,22 +130,15 @@ fn range(text: &str) -> Option<Range<i64>> {
     }
 }
 
-/// Asks the broker `leader` for the partition's offset at `timestamp`, which may be a special value such as `LATEST` or
-/// `EARLIEST`. Returns -1 if there is no such offset.
-pub(super) fn offset(
-    cluster: &mut Cluster<'_, '_>,
-    partition: &TopicPartition,
-    leader: i32,
-    timestamp: i64,
-) -> Result<i64, Stop> {
-    // An older broker would treat the special value as a timestamp.
-    if let Some((_, name, since)) = TIMES[2..].iter().find(|(time, ..)| *time == timestamp)
-        && newest_version(cluster, leader)? < *since
-    {
-        return failed(format!("The node does not support --time {name}, which needs ListOffsets version {since}"));
+/// Fails if `timestamp` is a special value that one of `leaders` does not know, and would treat as a time.
+fn check_support(cluster: &mut Cluster<'_, '_>, leaders: &Leaders, timestamp: i64) -> Result<(), Stop> {
+    let Some((_, name, since)) = TIMES[2..].iter().find(|(time, ..)| *time == timestamp) else { return Ok(()) };
+    for leader in leaders.values().copied().collect::<SortedSet<_>>() {
+        if newest_version(cluster, leader)? < *since {
+            return failed(format!("The node does not support --time {name}, which needs ListOffsets version {since}"));
+        }
     }
-    let leaders = Leaders::from([(partition.clone(), leader)]);
-    Ok(admin::list_offsets(cluster, &leaders, timestamp, OnPartitionError::Fail)?.into_values().next().unwrap_or(-1))
+    Ok(())
 }
 
 fn newest_version(cluster: &mut Cluster<'_, '_>, broker: i32) -> Result<i16, Stop> {

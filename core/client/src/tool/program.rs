@@ -47,10 +47,9 @@ impl Tool {
     }
 
     /// Removes and returns the next chunk of output, with its destination: standard output or standard error. Returns
-    /// `None` if there is none. An admin tool's output is available only once the tool has finished.
+    /// `None` if there is none.
     pub fn take_output(&mut self) -> Option<(Stream, Vec<u8>)> {
-        // Each rerun of an admin tool regenerates its whole output, so hold the output back until the tool finishes.
-        if matches!(self.work, Work::Asks(_)) && !self.is_confirming() { None } else { self.out.take() }
+        self.out.take()
     }
 
     /// Tells the tool whether the last chunk from [`Self::take_output`] reached standard output. A failure makes the

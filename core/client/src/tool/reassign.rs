@@ -15,7 +15,6 @@ use lab_common::{
 };
 use lab_protocol::wire::{
     alter_partition_reassignments::AlterPartitionReassignmentsRequest,
-    describe_log_dirs::DescribeLogDirsResult,
     list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
     metadata::MetadataResponse,
 };
@@ -24,11 +23,10 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    admin::{Destination, Transport},
+    admin::{Destination, Transport, partitions_of},
     cluster::{Cluster, Stop, check, failed},
     flags::Flags,
     json::{Entry, quoted},
-    log_dirs,
     streams::Out,
     topics::ids,
 };
@@ -117,9 +115,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     let metadata = cluster.metadata("describeTopics", None)?;
     let is_over = match action {
         "execute" => return execute(flags, &moves, &metadata, cluster, out),
-        "cancel" => {
-            cancel(&moves, cluster, out).and_then(|()| dir_moves::cancel(&moves, cluster, out)).map(|()| true)?
-        }
+        "cancel" => cancel(&moves, cluster, out).and_then(|()| dir_moves::cancel(&moves, cluster)).map(|()| true)?,
         _ => verify(&moves, &metadata, cluster, out)?,
     };
     cluster.checkpoint();
@@ -158,17 +154,10 @@ fn list(cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     Ok(())
 }
 
-fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> Option<Vec<i32>> {
-    let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic))?;
-    let found = topic.partitions.iter().find(|p| p.partition_index == partition.partition)?;
-    Some(found.replica_nodes.clone())
-}
-
-/// Returns the path of the log directory that holds `partition`, among the `dirs` of one broker. If no directory holds
-/// the partition and the broker has exactly one directory, returns that directory. Otherwise returns `None`.
-fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
-    let holds = dirs.iter().find(|dir| dir_moves::holds(dir, partition, false));
-    holds.or(dirs.first().filter(|_| dirs.len() == 1)).map(|dir| dir.log_dir.as_str())
+/// Returns the current replicas of the partition of each of `moves`, or `None` if it does not exist.
+fn current_replicas(metadata: &MetadataResponse, moves: &[Move]) -> Vec<Option<Vec<i32>>> {
+    let known = partitions_of(metadata);
+    moves.iter().map(|one| Some(known.get(&(one.topic.as_str(), one.partition))?.replica_nodes.clone())).collect()
 }
 
 /// Returns the current replicas and log directories of each partition in `moves` as JSON, so that the user can roll
@@ -180,18 +169,18 @@ fn current_assignment(
 ) -> Result<Vec<String>, Stop> {
     let mut dirs = SortedMap::new();
     for broker in metadata.brokers.iter().map(|broker| broker.node_id).collect::<SortedSet<_>>() {
-        dirs.insert(broker, log_dirs::dirs(broker, cluster)?);
+        dirs.insert(broker, dir_moves::Placement::describe(broker, cluster)?);
     }
     let mut all = Vec::new();
-    for one in moves {
+    for (one, current) in moves.iter().zip(current_replicas(metadata, moves)) {
         let partition = one.partition();
-        let Some(current) = current_replicas(metadata, &partition) else {
+        let Some(current) = current else {
             return failed(format!("Unable to find partition: {partition}"));
         };
         if let Some(unknown) = one.replicas.iter().find(|id| !dirs.contains_key(*id)) {
             return failed(format!("Unknown broker id {unknown}"));
         }
-        let dir = |broker: &i32| dirs.get(broker).and_then(|dirs| dir_of(dirs, &partition)).unwrap_or(ANY_DIR);
+        let dir = |broker: &i32| dirs.get(broker).and_then(|dirs| dirs.dir_of(&partition)).unwrap_or(ANY_DIR);
         all.push(json_entry(&partition, &current, dir));
     }
     Ok(all)
@@ -253,12 +242,12 @@ fn execute(
     change(&request, cluster)?;
     let (plural, names) = names(moves.iter().map(Entry::partition));
     writeln!(out, "Successfully started partition reassignment{plural} for {names}")?;
-    dir_moves::start(&targets, cluster, out)
+    dir_moves::start(targets, cluster)
 }
 
 fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
-    let ongoing = ongoing(cluster)?;
-    let active = || moves.iter().map(Entry::partition).filter(|partition| ongoing.iter().any(|(p, _)| p == partition));
+    let ongoing = SortedMap::from_iter(ongoing(cluster)?);
+    let active = || moves.iter().map(Entry::partition).filter(|partition| ongoing.contains_key(partition));
     if active().next().is_none() {
         out.push_str("None of the specified partition reassignments are active.\n");
         return Ok(());
@@ -292,14 +281,14 @@ fn verify(
     cluster: &mut Cluster<'_, '_>,
     out: &mut Out,
 ) -> Result<bool, Stop> {
-    let ongoing = ongoing(cluster)?;
+    let ongoing = SortedMap::from_iter(ongoing(cluster)?);
     out.push_str("Status of partition reassignment:\n");
-    for one in moves {
+    for (one, now) in moves.iter().zip(current_replicas(metadata, moves)) {
         let partition = one.partition();
-        let Some(now) = current_replicas(metadata, &partition) else {
+        let Some(now) = now else {
             return failed(format!("Unable to find partition: {partition}"));
         };
-        if ongoing.iter().any(|(moving, _)| *moving == partition) {
+        if ongoing.contains_key(&partition) {
             writeln!(out, "Reassignment of partition {partition} is still in progress.")?;
         } else if now == one.replicas {
             writeln!(out, "Reassignment of partition {partition} is completed.")?;

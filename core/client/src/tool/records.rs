@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    admin::{AdminError, delete_records},
+    admin::{AdminError, delete_records_of},
     cluster::{Cluster, Stop, ToolError},
     errors::exception,
     flags::Flags,
@@ -43,11 +43,11 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     flags.require("offset-json-file")?;
     let requested: Vec<Deletion> = flags.json.partitions()?;
     out.push_str("Executing records delete operation\n");
+    let deletions = Vec::from_iter(requested.iter().map(|deletion| (deletion.partition(), deletion.offset)));
     let mut results = String::new();
-    for deletion in requested {
-        let partition = deletion.partition();
+    for ((partition, _), result) in deletions.iter().zip(delete_records_of(cluster, &deletions)?) {
         write!(results, "partition: {}\t", printable(&partition.to_string()))?;
-        match delete_records(cluster, &partition, deletion.offset) {
+        match result {
             Ok(low_watermark) => writeln!(results, "low_watermark: {low_watermark}")?,
             Err(AdminError::Rejected { code, .. }) => {
                 writeln!(results, "error: {}", exception(&ToolError::new(code, None)))?;

@@ -11,12 +11,13 @@ use lab_protocol::wire::error::ErrorCode;
 
 use super::{
     Run, Spec,
-    admin::{self, AdminError},
+    admin::AdminError,
+    changes::delete_groups,
     cluster::{Cluster, Stop, ToolError},
     errors::exception,
     flags::Flags,
     format::Table,
-    groups::{groups_of_type, selected, selected_groups},
+    groups::{groups_of_type, selected, selected_groups, states_of_type},
     streams::Out,
 };
 
@@ -55,7 +56,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         "describe" => {
             describe::check_flags(flags)?;
             let groups = selected_groups(flags, action, TYPE, cluster)?;
-            groups.iter().try_for_each(|group| describe::describe(flags, group, cluster, out))
+            cluster.each(groups, |group, flags, cluster, out| describe::describe(flags, group, cluster, out)).map(drop)
         }
         "delete" => delete(&selected_groups(flags, action, TYPE, cluster)?, cluster, out),
         "reset-offsets" => offsets::reset(flags, cluster, out),
@@ -80,27 +81,23 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
 
 fn delete(groups: &SortedSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     // DeleteGroups deletes a group of any type, so the type must be checked first.
-    let listed = groups_of_type(TYPE, cluster)?;
+    let states = states_of_type(TYPE, cluster)?;
+    let empty = groups.iter().filter(|group| states.get(*group).is_some_and(|state| state == "Empty"));
+    let mut results = delete_groups(&Vec::from_iter(empty.cloned()), cluster)?;
     let (mut deleted, mut failed) = (Vec::new(), String::new());
     for group in groups {
         let name = printable(group);
-        let error = match listed.iter().find(|listed| listed.group_id == *group) {
-            None => Some(format!(
+        let error = match results.remove(group) {
+            None if !states.contains_key(group) => Some(format!(
                 "org.apache.kafka.common.errors.GroupIdNotFoundException: Group '{name}' is not a share group."
             )),
-            Some(listed) if listed.group_state != "Empty" => {
+            None => {
                 let text = format!("Share group '{name}' is not EMPTY.");
                 Some(exception(&ToolError { code: ErrorCode::NonEmptyGroup, text }))
             }
-            Some(_) => {
-                match admin::with_group_coordinator(cluster, group, |cluster, at| {
-                    admin::delete_group(cluster, group, at)
-                }) {
-                    Ok(()) => None,
-                    Err(AdminError::Rejected { code, .. }) => Some(exception(&ToolError::new(code, None))),
-                    Err(AdminError::Transport(stop)) => return Err(stop),
-                }
-            }
+            Some(Ok(())) => None,
+            Some(Err(AdminError::Rejected { code, .. })) => Some(exception(&ToolError::new(code, None))),
+            Some(Err(AdminError::Transport(stop))) => return Err(stop),
         };
         match error {
             None => deleted.push(format!("'{name}'")),

@@ -46,6 +46,17 @@ impl Out {
         self.failed = true;
     }
 
+    /// Appends the output of `run` without its first `skipped` bytes, and returns the length of the longer of the two.
+    pub(super) fn append_rest(&mut self, run: Self, skipped: usize) -> usize {
+        self.failed |= run.failed;
+        let mut length = 0;
+        for (stream, chunk) in run.chunks {
+            self.append(stream, chunk.get(skipped.saturating_sub(length)..).unwrap_or_default());
+            length += chunk.len();
+        }
+        length.max(skipped)
+    }
+
     pub(super) fn take(&mut self) -> Option<(Stream, Vec<u8>)> {
         self.chunks.pop_front()
     }

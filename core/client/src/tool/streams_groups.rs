@@ -7,7 +7,10 @@ mod offsets;
 
 use std::fmt::Write;
 
-use lab_common::{printable::printable, sorted::SortedSet};
+use lab_common::{
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     streams_group_describe::{DescribedGroup, Subtopology},
@@ -16,11 +19,12 @@ use lab_protocol::wire::{
 use super::{
     Run, Spec,
     admin::{self, AdminError},
+    changes::delete_groups,
     cluster::{Cluster, Stop, ToolError, misused},
     errors::exception,
     flags::Flags,
     format::Table,
-    groups::{groups_of_type, selected, selected_groups},
+    groups::{groups_of_type, selected, selected_groups, states_of_type},
     streams::Out,
 };
 
@@ -64,7 +68,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         "describe" => {
             describe::check_flags(flags)?;
             let groups = selected_groups(flags, action, TYPE, cluster)?;
-            groups.iter().try_for_each(|group| describe::describe(flags, group, cluster, out))
+            cluster.each(groups, |group, flags, cluster, out| describe::describe(flags, group, cluster, out)).map(drop)
         }
         "delete" => delete(flags, &selected_groups(flags, action, TYPE, cluster)?, cluster, out),
         "reset-offsets" => {
@@ -104,35 +108,35 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
 
 fn delete(flags: &Flags, groups: &SortedSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     // DeleteGroups deletes a group of any type, so the type must be checked first.
-    let listed = groups_of_type(TYPE, cluster)?;
+    let states = states_of_type(TYPE, cluster)?;
+    let empty = groups.iter().filter(|group| states.get(*group).is_some_and(|state| state == "Empty"));
+    let empty = Vec::from_iter(empty.cloned());
+    // Only a group's topology names its internal topics, so they are looked up first.
+    let mut topics = SortedMap::new();
+    if flags.has("delete-all-internal-topics") {
+        topics.extend(cluster.each(empty.clone(), |group, _, cluster, out| {
+            Ok((group.clone(), internal_topics::inferred(&description(group, cluster)?, out)))
+        })?);
+    }
+
+    let mut results = delete_groups(&empty, cluster)?;
     let (mut deleted, mut failed) = (Vec::new(), String::new());
     for group in groups {
         let name = printable(group);
-        let why = match listed.iter().find(|listed| listed.group_id == *group) {
-            None => {
+        let why = match results.remove(group) {
+            None if !states.contains_key(group) => {
                 format!("java.lang.IllegalArgumentException: Group '{name}' does not exist or is not a streams group.")
             }
-            Some(listed) if listed.group_state != "Empty" => exception(&ToolError {
+            None => exception(&ToolError {
                 code: ErrorCode::NonEmptyGroup,
                 text: format!("Streams group '{name}' is not EMPTY."),
             }),
-            Some(_) => {
-                // Only the group's topology names its internal topics, so they are looked up first.
-                let topics = match flags.has("delete-all-internal-topics") {
-                    true => internal_topics::inferred(&description(group, cluster)?, out),
-                    false => Vec::new(),
-                };
-                match admin::with_group_coordinator(cluster, group, |cluster, at| {
-                    admin::delete_group(cluster, group, at)
-                }) {
-                    Ok(()) => {
-                        deleted.push((format!("'{name}'"), topics));
-                        continue;
-                    }
-                    Err(AdminError::Rejected { code, .. }) => exception(&ToolError::new(code, None)),
-                    Err(AdminError::Transport(stop)) => return Err(stop),
-                }
+            Some(Ok(())) => {
+                deleted.push((format!("'{name}'"), topics.remove(group).unwrap_or_default()));
+                continue;
             }
+            Some(Err(AdminError::Rejected { code, .. })) => exception(&ToolError::new(code, None)),
+            Some(Err(AdminError::Transport(stop))) => return Err(stop),
         };
         write!(failed, "\n* Group '{name}' could not be deleted due to: {why}")?;
     }

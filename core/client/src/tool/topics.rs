@@ -4,17 +4,18 @@ mod describe;
 
 use std::fmt::Write;
 
-use lab_common::printable::printable;
+use lab_common::{printable::printable, sorted::SortedMap};
 use lab_protocol::wire::{
-    create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
+    create_partitions::{CreatePartitionsAssignment, CreatePartitionsTopic},
     create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig},
     error::ErrorCode,
 };
 
 use super::{
     Run, Spec,
-    admin::{self, AdminError, Destination, Transport, first},
-    cluster::{Cluster, Stop, check, failed},
+    admin::{self, AdminError, Transport},
+    changes::{Changed, change_all, delete_topics, named},
+    cluster::{Cluster, Stop, failed},
     flags::Flags,
     pattern::topic_filter,
     streams::Out,
@@ -31,8 +32,6 @@ pub(super) const TOPICS: Spec = Spec {
     run: Run::Asks(run),
     format_error: |error, _| format!("Error while executing topic command : {}", error.text),
 };
-
-const TIMEOUT_MS: i32 = 30_000;
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let action = flags.one_action(&["list", "describe", "create", "alter", "delete"], " or ")?;
@@ -64,10 +63,12 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 }
 
 fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
-    for topic in existing(flags, cluster)? {
-        admin::delete_topic(cluster, &topic)?;
-    }
-    Ok(())
+    let topics = existing(flags, cluster)?;
+    first_error(delete_topics(&topics, cluster)?)
+}
+
+fn first_error(changed: Changed) -> Result<(), Stop> {
+    Ok(changed.into_iter().try_for_each(|(_, result)| result)?)
 }
 
 /// Returns the sorted names of all topics that match `--topic`.
@@ -160,22 +161,24 @@ fn assignment(flags: &Flags) -> Result<Vec<Vec<i32>>, Stop> {
 fn alter(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let count = flags.number("partitions")?.unwrap_or_default();
     let assigned = assignment(flags)?;
-    for name in existing(flags, cluster)? {
-        let assignments = if assigned.is_empty() {
-            None
-        } else {
-            let before = cluster.metadata("describeTopics", Some(&[&name]))?;
-            let before = first(&before.topics, |topic| topic.partitions.len());
-            let new = assigned.iter().skip(before).cloned();
-            Some(new.map(|broker_ids| CreatePartitionsAssignment { broker_ids }).collect())
-        };
-        let topics = vec![CreatePartitionsTopic { name, count, assignments }];
-        let request = CreatePartitionsRequest { topics, timeout_ms: TIMEOUT_MS, validate_only: false };
-        let response = cluster
-            .request("createPartitions", Destination::Controller, &request, |a| first(&a.results, |t| t.error_code))?;
-        response.results.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
+    let names = existing(flags, cluster)?;
+    let mut counts = SortedMap::new();
+    if !assigned.is_empty() {
+        let topics = cluster.metadata("describeTopics", Some(&admin::strs(&names)))?.topics;
+        counts.extend(topics.into_iter().filter_map(|topic| Some((topic.name?, topic.partitions.len()))));
     }
-    Ok(())
+    first_error(change_all(&names, cluster, move |cluster, names| {
+        let topic = |&name: &&str| {
+            let new = assigned.iter().skip(counts.get(name).copied().unwrap_or_default()).cloned();
+            let new = new.map(|broker_ids| CreatePartitionsAssignment { broker_ids });
+            CreatePartitionsTopic {
+                name: name.into(),
+                count,
+                assignments: (!assigned.is_empty()).then(|| new.collect()),
+            }
+        };
+        Ok(named(names, admin::create_partitions(cluster, names.iter().map(topic).collect())?))
+    })?)
 }
 
 /// Formats broker IDs or partition numbers as a comma-separated list, such as `1,2,3`.

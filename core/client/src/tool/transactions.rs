@@ -5,7 +5,7 @@ mod hanging;
 
 use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, order::Order, printable::printable};
+use lab_common::{id::TopicPartition, order::Order, printable::printable, sorted::SortedMap};
 use lab_protocol::wire::{
     describe_producers::{DescribeProducersRequest, ProducerState, TopicRequest},
     describe_transactions::{DescribeTransactionsRequest, TransactionState},
@@ -18,7 +18,7 @@ use lab_protocol::wire::{
 
 use super::{
     Run, Spec,
-    admin::{Destination, Transport, first},
+    admin::{self, Destination, Transport, first},
     cluster::{Cluster, Stop, ToolError, check, failed, misused},
     coordinator::coordinator_of_transactions,
     flags::Flags,
@@ -236,27 +236,48 @@ fn producers(
     broker: Option<i32>,
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<Vec<ProducerState>, Stop> {
-    let metadata = cluster.metadata("describeProducers", Some(&[&partition.topic]))?;
-    let broker = match broker {
-        Some(broker) => broker,
-        None => leader(&metadata, partition)?,
-    };
-    let topic = TopicRequest { name: partition.topic.clone(), partition_indexes: vec![partition.partition] };
-    let request = DescribeProducersRequest { topics: vec![topic] };
-    let response = cluster.request("describeProducers", Destination::Broker(broker), &request, |response| {
-        first(&response.topics, |topic| first(&topic.partitions, |p| p.error_code))
-    })?;
-    let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next().unwrap_or_default();
-    check(partition.error_code, partition.error_message.as_deref())?;
-    Ok(partition.active_producers)
+    Ok(producers_of(std::slice::from_ref(partition), broker, cluster)?.remove(partition).unwrap_or_default())
+}
+
+/// Like [`producers`] for several partitions, with one request to each broker (`DescribeProducersHandler`).
+fn producers_of(
+    partitions: &[TopicPartition],
+    broker: Option<i32>,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<SortedMap<TopicPartition, Vec<ProducerState>>, Stop> {
+    let metadata = admin::metadata_of(cluster, "describeProducers", partitions)?;
+    let known = admin::partitions_of(&metadata);
+    let mut entries = Vec::new();
+    for it in partitions {
+        let leader = known.get(&(it.topic.as_str(), it.partition)).map(|p| p.leader_id);
+        entries.push((broker.or(leader).ok_or_else(unknown_partition)?, it.topic.as_str(), it.partition));
+    }
+
+    let mut producers = SortedMap::new();
+    for (broker, topics) in admin::by_broker(entries) {
+        let topics =
+            topics.into_iter().map(|(name, partition_indexes)| TopicRequest { name: name.into(), partition_indexes });
+        let request = DescribeProducersRequest { topics: topics.collect() };
+        let response = cluster.request("describeProducers", Destination::Broker(broker), &request, |response| {
+            admin::any_transient(response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code))
+        })?;
+        for topic in response.topics {
+            for p in topic.partitions {
+                check(p.error_code, p.error_message.as_deref())?;
+                producers.insert(TopicPartition::new(&topic.name, p.partition_index), p.active_producers);
+            }
+        }
+    }
+    Ok(producers)
+}
+
+fn unknown_partition() -> Stop {
+    Stop::Failed(ToolError::new(ErrorCode::UnknownTopicOrPartition.code(), None))
 }
 
 fn leader(metadata: &MetadataResponse, partition: &TopicPartition) -> Result<i32, Stop> {
-    let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic));
-    let mut all = topic.into_iter().flat_map(|topic| &topic.partitions);
-    let leader = all.find(|p| p.partition_index == partition.partition).map(|p| p.leader_id);
-    let missing = ErrorCode::UnknownTopicOrPartition.code();
-    leader.map_or_else(|| Err(Stop::Failed(ToolError::new(missing, None))), Ok)
+    let known = admin::partitions_of(metadata);
+    known.get(&(partition.topic.as_str(), partition.partition)).map(|p| p.leader_id).ok_or_else(unknown_partition)
 }
 
 /// Aborts a hanging transaction by sending the abort marker directly to the partition leader, in place of the
@@ -317,9 +338,10 @@ fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {
 /// Prints `rows` to `out` as a table. Each cell is padded to the width of the widest cell in its column, and followed
 /// by a tab.
 fn print(rows: &[Vec<String>], out: &mut Out) -> Result<(), Stop> {
+    let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or_default().min(MAX_WIDTH);
+    let widths = Vec::from_iter((0..first(rows, Vec::len)).map(width));
     for row in rows {
-        for (column, cell) in row.iter().enumerate() {
-            let width = rows.iter().map(|row| row[column].len()).max().unwrap_or_default().min(MAX_WIDTH);
+        for (cell, &width) in row.iter().zip(&widths) {
             write!(out, "{cell:width$}\t")?;
         }
         out.push_str("\n");

@@ -23,7 +23,8 @@ impl World {
         Some(TerminalCommand { number, line: line.clone(), said: output.into(), runs: node.process.is_some() })
     }
 
-    pub(super) fn has_command_succeeded(&self, number: usize) -> bool {
+    /// Whether the tool with this [number](TerminalCommand::number) has exited with status 0.
+    pub fn has_command_succeeded(&self, number: usize) -> bool {
         self.nodes.iter().any(|node| node.role == Role::Tool(number) && node.last_view.has_succeeded)
     }
 

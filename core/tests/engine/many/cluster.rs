@@ -30,7 +30,14 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Starts a cluster. Broker 1 leads the topic `other`, which only [`Self::serve_other_client`] uses.
     pub(crate) fn start(scenario: &str) -> Self {
-        let mut world = World::new(Scenario::parse(&format!("{SETTINGS}, {scenario}")).unwrap(), 1);
+        Self::start_with(scenario, &[])
+    }
+
+    /// Like [`Self::start`], with `properties` that a scenario's text cannot set.
+    pub(crate) fn start_with(scenario: &str, properties: &[(&str, &str)]) -> Self {
+        let mut scenario = Scenario::parse(&format!("{SETTINGS}, {scenario}")).unwrap();
+        scenario.node_config.properties.extend(properties.iter().map(|&(key, value)| (key.into(), value.into())));
+        let mut world = World::new(scenario, 1);
         world.set_tracing(false);
         world.set_checking(false);
         world.run_for(5000);

@@ -5,6 +5,7 @@ mod cluster;
 mod components;
 mod remote;
 mod shares;
+mod tools;
 
 use lab_runtime::machine::Time;
 use lab_server::replica::partitions::access_count;

@@ -1,4 +1,4 @@
-//! Describes and alters the configuration of one resource. To address a single broker, the caller must have fetched
+//! Describes and alters the configuration of resources. To address a single broker, the caller must have fetched
 //! metadata first.
 
 use lab_protocol::wire::{
@@ -6,7 +6,7 @@ use lab_protocol::wire::{
     incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
 };
 
-use super::{AdminResult, Destination, Transport, check, first, single};
+use super::{AdminResult, BatchResult, Destination, Transport, any_transient, check, first, in_order};
 
 /// The `resource_type` code that selects a topic in a config request (Kafka: `ConfigResource.Type`).
 pub const TOPIC: i8 = 2;
@@ -30,14 +30,29 @@ pub fn describe_configs<C: Transport>(
     name: &str,
     include_synonyms: bool,
 ) -> AdminResult<Vec<DescribeConfigsResourceResult>, C> {
-    let resources =
-        vec![DescribeConfigsResource { resource_type, resource_name: name.into(), configuration_keys: None }];
+    describe_configs_of(cluster, resource_type, &[name], include_synonyms)?.remove(0)
+}
+
+/// Like [`describe_configs`] for several topics or groups, or for one broker.
+pub(in crate::tool) fn describe_configs_of<C: Transport>(
+    cluster: &mut C,
+    resource_type: i8,
+    names: &[&str],
+    include_synonyms: bool,
+) -> BatchResult<Vec<DescribeConfigsResourceResult>, C> {
+    let resource = |name: &&str| DescribeConfigsResource {
+        resource_type,
+        resource_name: (*name).into(),
+        configuration_keys: None,
+    };
+    let resources = names.iter().map(resource).collect();
     let request = DescribeConfigsRequest { resources, include_synonyms, include_documentation: false };
-    let to = destination(resource_type, name);
-    let response = cluster.request("describeConfigs", to, &request, |r| first(&r.results, |r| r.error_code))?;
-    let result = single::<C, _>(response.results, None)?;
-    check(result.error_code, result.error_message, || "cannot describe the configuration".into())?;
-    Ok(result.configs)
+    let to = destination(resource_type, first(names, |name| *name));
+    let response =
+        cluster.request("describeConfigs", to, &request, |r| any_transient(r.results.iter().map(|r| r.error_code)))?;
+    let context = || "cannot describe the configuration".into();
+    let results = in_order::<C, _>(names, response.results, |result| &result.resource_name, None)?.into_iter();
+    Ok(results.map(|it| check(it.error_code, it.error_message, context).map(|()| it.configs)).collect())
 }
 
 /// Changes the settings of the topic or broker `name`, with IncrementalAlterConfigs. Each of `changes` is (key, value),
@@ -48,19 +63,44 @@ pub fn alter_configs<'a, C: Transport>(
     name: &str,
     changes: impl IntoIterator<Item = (&'a str, Option<&'a str>)>,
 ) -> AdminResult<(), C> {
+    alter(cluster, destination(resource_type, name), vec![resource(resource_type, name, changes)])
+}
+
+/// Like [`alter_configs`] for several topics, each with its values for the same `keys`. Returns the first error.
+pub(in crate::tool) fn alter_topic_configs<C: Transport, const N: usize>(
+    cluster: &mut C,
+    keys: [&str; N],
+    topics: &[(String, [Option<String>; N])],
+) -> AdminResult<(), C> {
+    let resources = topics
+        .iter()
+        .map(|(name, values)| resource(TOPIC, name, keys.into_iter().zip(values.iter().map(Option::as_deref))));
+    alter(cluster, Destination::Any, resources.collect())
+}
+
+fn resource<'a>(
+    resource_type: i8,
+    name: &str,
+    changes: impl IntoIterator<Item = (&'a str, Option<&'a str>)>,
+) -> AlterConfigsResource {
     let configs = changes.into_iter().map(|(key, value)| AlterableConfig {
         name: key.into(),
         config_operation: if value.is_some() { SET } else { DELETE },
         value: value.map(str::to_owned),
     });
-    let resources =
-        vec![AlterConfigsResource { resource_type, resource_name: name.into(), configs: configs.collect() }];
+    AlterConfigsResource { resource_type, resource_name: name.into(), configs: configs.collect() }
+}
+
+fn alter<C: Transport>(cluster: &mut C, to: Destination, resources: Vec<AlterConfigsResource>) -> AdminResult<(), C> {
     let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
-    let to = destination(resource_type, name);
-    let response =
-        cluster.request("incrementalAlterConfigs", to, &request, |r| first(&r.responses, |r| r.error_code))?;
-    let result = single::<C, _>(response.responses, None)?;
-    check(result.error_code, result.error_message, || "cannot change the configuration".into())
+    let response = cluster.request("incrementalAlterConfigs", to, &request, |response| {
+        any_transient(response.responses.iter().map(|result| result.error_code))
+    })?;
+    let names = Vec::from_iter(request.resources.iter().map(|resource| resource.resource_name.as_str()));
+    for result in in_order::<C, _>(&names, response.responses, |result| &result.resource_name, None)? {
+        check(result.error_code, result.error_message, || "cannot change the configuration".into())?;
+    }
+    Ok(())
 }
 
 /// Returns the destination for a config request. A request about one broker goes to that broker, because only it knows

@@ -13,12 +13,14 @@ use lab_protocol::{
         error::ErrorCode,
         find_coordinator::{Coordinator, FindCoordinatorRequest},
         list_groups::{ListGroupsRequest, ListedGroup},
-        offset_fetch::OffsetFetchRequest,
+        offset_fetch::{OffsetFetchRequest, OffsetFetchResponseGroup},
     },
 };
 use lab_runtime::view::{GroupType, MemberTasks};
 
-use super::{AdminResult, Destination, OFFSETS_BY_NAME, Transport, check, first, single};
+use super::{
+    AdminResult, BatchResult, Destination, OFFSETS_BY_NAME, Transport, all_transient, any_transient, check, in_order,
+};
 
 /// A group, as its coordinator describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -178,45 +180,104 @@ pub fn list_groups<C: Transport>(cluster: &mut C) -> AdminResult<Vec<(ListedGrou
 /// Finds the coordinator of `key`, and registers its address with the transport. `key_type` is 0 for a group ID and 1
 /// for a transactional ID.
 pub(crate) fn find_coordinator<C: Transport>(cluster: &mut C, key_type: i8, key: &str) -> AdminResult<Coordinator, C> {
-    let request = |version| FindCoordinatorRequest::for_key(version, key_type, key);
-    let response = cluster.request_with(i16::MAX, "findCoordinator", Destination::Any, request, |response| {
-        response.clone().into_coordinator().error_code
-    })?;
-    let found = response.into_coordinator();
-    check(found.error_code, found.error_message.clone(), || format!("cannot find the coordinator of {key}"))?;
-    cluster.add_broker(found.node_id, &found.host, found.port);
-    Ok(found)
+    find_coordinators(cluster, key_type, &[key])?.remove(0)
 }
 
-/// Returns the state and members of a consumer group of either protocol (`DescribeConsumerGroupsHandler`).
-/// `coordinator` is the broker ID of the group's coordinator.
+/// Like [`find_coordinator`] for several keys, which share a request from version 4 (KIP-699).
+pub(in crate::tool) fn find_coordinators<C: Transport>(
+    cluster: &mut C,
+    key_type: i8,
+    keys: &[&str],
+) -> BatchResult<Coordinator, C> {
+    let mut results = Vec::new();
+    while let rest @ [key, ..] = &keys[results.len()..] {
+        let request = |version| match version {
+            ..4 => FindCoordinatorRequest::for_key(version, key_type, key),
+            _ => FindCoordinatorRequest { key_type, coordinator_keys: owned(rest), ..Default::default() },
+        };
+        let response = cluster.request_with(i16::MAX, "findCoordinator", Destination::Any, request, |response| {
+            any_transient(response.coordinators.iter().map(|it| it.error_code).chain([response.error_code]))
+        })?;
+        let coordinators = match response.coordinators.is_empty() {
+            true => vec![response.into_coordinator()],
+            false => in_order::<C, _>(rest, response.coordinators, |it| &it.key, Some("group"))?,
+        };
+        for (key, found) in rest.iter().zip(coordinators) {
+            let context = || format!("cannot find the coordinator of {key}");
+            let checked = check(found.error_code, found.error_message.clone(), context);
+            if checked.is_ok() {
+                cluster.add_broker(found.node_id, &found.host, found.port);
+            }
+            results.push(checked.map(|()| found));
+        }
+    }
+    Ok(results)
+}
+
+/// Returns the state and members of a consumer group of either protocol. `coordinator` is the broker ID of the group's
+/// coordinator.
 pub fn describe_group<C: Transport>(
     cluster: &mut C,
     group: &str,
     coordinator: i32,
 ) -> AdminResult<GroupDescription, C> {
-    let context = || format!("cannot describe group {group}");
-    let request = ConsumerGroupDescribeRequest { group_ids: vec![group.into()], include_authorized_operations: false };
+    describe_groups(cluster, &[group], coordinator)?.remove(0)
+}
+
+/// Like [`describe_group`] for several groups of one coordinator (`DescribeConsumerGroupsHandler`).
+pub(in crate::tool) fn describe_groups<C: Transport>(
+    cluster: &mut C,
+    groups: &[&str],
+    coordinator: i32,
+) -> BatchResult<GroupDescription, C> {
+    let request = ConsumerGroupDescribeRequest { group_ids: owned(groups), include_authorized_operations: false };
     let response = cluster.request_if_supported("describeConsumerGroups", coordinator, &request, |r| {
-        first(&r.groups, |group| group.error_code)
+        any_transient(r.groups.iter().map(|group| group.error_code))
     })?;
-    let mut not_found = None;
-    if let Some(result) = response.and_then(|response| response.groups.into_iter().next()) {
-        match ErrorCode::from_code(result.error_code) {
-            // The broker has the consumer protocol disabled, or the group may be a classic one.
-            ErrorCode::UnsupportedVersion => {}
-            ErrorCode::GroupIdNotFound => not_found = result.error_message,
-            _ => return check(result.error_code, result.error_message.clone(), context).map(|()| result.into()),
-        }
+    let unsupported = consumer_group_describe::DescribedGroup {
+        error_code: ErrorCode::UnsupportedVersion.code(),
+        ..Default::default()
+    };
+    let modern = match response.filter(|response| !response.groups.is_empty()) {
+        Some(response) => in_order::<C, _>(groups, response.groups, |group| &group.group_id, Some("group"))?,
+        None => vec![unsupported; groups.len()],
+    };
+
+    // The broker has the consumer protocol disabled, or the group may be a classic one.
+    let not_found = ErrorCode::GroupIdNotFound.code();
+    let may_be_classic = |code: i16| code == not_found || code == ErrorCode::UnsupportedVersion.code();
+    let others = groups.iter().zip(&modern).filter(|(_, result)| may_be_classic(result.error_code));
+    let others = Vec::from_iter(others.map(|(group, _)| *group));
+    let mut classic = describe_classic_groups(cluster, &others, coordinator)?.into_iter();
+
+    let mut results = Vec::new();
+    for (group, modern) in groups.iter().zip(modern) {
+        let context = || format!("cannot describe group {group}");
+        results.push(if may_be_classic(modern.error_code) {
+            let classic = classic.next().unwrap_or_default();
+            let why =
+                modern.error_message.filter(|_| modern.error_code == not_found && classic.error_code == not_found);
+            check(classic.error_code, why.or_else(|| classic.error_message.clone()), context).map(|()| classic.into())
+        } else {
+            check(modern.error_code, modern.error_message.clone(), context).map(|()| modern.into())
+        });
     }
-    let request = DescribeGroupsRequest { groups: vec![group.into()], include_authorized_operations: false };
+    Ok(results)
+}
+
+fn describe_classic_groups<C: Transport>(
+    cluster: &mut C,
+    groups: &[&str],
+    coordinator: i32,
+) -> Result<Vec<DescribedGroup>, C::Error> {
+    if groups.is_empty() {
+        return Ok(Vec::new());
+    }
+    let request = DescribeGroupsRequest { groups: owned(groups), include_authorized_operations: false };
     let response = cluster.request("describeConsumerGroups", Destination::Broker(coordinator), &request, |r| {
-        first(&r.groups, |group| group.error_code)
+        any_transient(r.groups.iter().map(|group| group.error_code))
     })?;
-    let result = single::<C, _>(response.groups, Some("group"))?;
-    let not_found = not_found.filter(|_| result.error_code == ErrorCode::GroupIdNotFound.code());
-    check(result.error_code, not_found.or_else(|| result.error_message.clone()), context)?;
-    Ok(result.into())
+    in_order::<C, _>(groups, response.groups, |group| &group.group_id, Some("group"))
 }
 
 /// Returns all of a group's committed offsets. `coordinator` is the broker ID of the group's coordinator.
@@ -225,12 +286,39 @@ pub fn committed_offsets<C: Transport>(
     group: &str,
     coordinator: i32,
 ) -> AdminResult<CommittedOffsets, C> {
-    let (to, request) = (Destination::Broker(coordinator), |version| OffsetFetchRequest::for_group(version, group));
-    let response = cluster.request_with(OFFSETS_BY_NAME, "listConsumerGroupOffsets", to, request, |response| {
-        response.groups.first().map_or(response.error_code, |group| group.error_code)
-    })?;
-    let result = response.into_group();
-    check(result.error_code, None, || format!("cannot read the offsets of group {group}"))?;
+    committed_offsets_of(cluster, &[group], coordinator)?.remove(0)
+}
+
+/// Like [`committed_offsets`] for several groups of one coordinator, which share a request from version 8 (KIP-709).
+pub(in crate::tool) fn committed_offsets_of<C: Transport>(
+    cluster: &mut C,
+    groups: &[&str],
+    coordinator: i32,
+) -> BatchResult<CommittedOffsets, C> {
+    let mut results = Vec::new();
+    while let rest @ [group, others @ ..] = &groups[results.len()..] {
+        let request = |version| {
+            let mut request = OffsetFetchRequest::for_group(version, group);
+            request.groups.extend(others.iter().flat_map(|other| OffsetFetchRequest::for_group(version, other).groups));
+            request
+        };
+        let to = Destination::Broker(coordinator);
+        let response = cluster.request_with(OFFSETS_BY_NAME, "listConsumerGroupOffsets", to, request, |response| {
+            any_transient(response.groups.iter().map(|group| group.error_code).chain([response.error_code]))
+        })?;
+        let fetched = match response.groups.is_empty() {
+            true => vec![response.into_group()],
+            false => in_order::<C, _>(rest, response.groups, |group| &group.group_id, Some("group"))?,
+        };
+        for (group, result) in rest.iter().zip(fetched) {
+            let checked = check(result.error_code, None, || format!("cannot read the offsets of group {group}"));
+            results.push(checked.map(|()| offsets_in(result)));
+        }
+    }
+    Ok(results)
+}
+
+fn offsets_in(result: OffsetFetchResponseGroup) -> CommittedOffsets {
     let mut offsets = CommittedOffsets::new();
     for topic in result.topics {
         for p in topic.partitions.iter().filter(|p| p.committed_offset >= 0) {
@@ -239,18 +327,32 @@ pub fn committed_offsets<C: Transport>(
             offsets.insert(TopicPartition::new(&topic.name, p.partition_index), committed);
         }
     }
-    Ok(offsets)
+    offsets
 }
 
 /// Deletes a group and its committed offsets. The group must have no members. `coordinator` is the broker ID of the
 /// group's coordinator.
 pub fn delete_group<C: Transport>(cluster: &mut C, group: &str, coordinator: i32) -> AdminResult<(), C> {
-    let request = DeleteGroupsRequest { groups_names: vec![group.into()] };
+    delete_groups(cluster, &[group], coordinator)?.remove(0)
+}
+
+/// Like [`delete_group`] for several groups of one coordinator (`DeleteGroupsHandler`).
+pub(in crate::tool) fn delete_groups<C: Transport>(
+    cluster: &mut C,
+    groups: &[&str],
+    coordinator: i32,
+) -> BatchResult<(), C> {
+    let request = DeleteGroupsRequest { groups_names: owned(groups) };
     let response = cluster.request("deleteConsumerGroups", Destination::Broker(coordinator), &request, |response| {
-        first(&response.results, |result| result.error_code)
+        all_transient(response.results.iter().map(|result| result.error_code))
     })?;
-    let result = single::<C, _>(response.results, Some("group"))?;
-    check(result.error_code, None, || format!("cannot delete group {group}"))
+    let results = in_order::<C, _>(groups, response.results, |result| &result.group_id, Some("group"))?;
+    let results = groups.iter().zip(results);
+    Ok(results.map(|(group, it)| check(it.error_code, None, || format!("cannot delete group {group}"))).collect())
+}
+
+fn owned(names: &[&str]) -> Vec<String> {
+    names.iter().map(|name| (*name).to_owned()).collect()
 }
 
 /// Returns the partitions of `topics`, given as (topic, partition indexes), in order.

@@ -15,18 +15,23 @@ mod streams_groups;
 mod topics;
 
 pub use configs::{BROKER, DEFAULT_CONFIG, TOPIC, alter_configs, describe_configs};
+pub(super) use configs::{alter_topic_configs, describe_configs_of};
 pub(crate) use groups::find_coordinator;
 pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, Member, MemberProgress, PartitionOffsets, committed_offsets,
     delete_group, describe_group, list_groups,
 };
+pub(super) use groups::{committed_offsets_of, delete_groups, describe_groups, find_coordinators};
+use lab_common::sorted::SortedMap;
 pub use lab_protocol::wire::list_offsets::{EARLIEST, LATEST};
 use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
 pub(super) use lookup::look_up_coordinator;
 pub use lookup::{API_TIMEOUT_MS, is_transient, with_group_coordinator};
 pub use offsets::{Leaders, Offsets, OnPartitionError, delete_records, leaders, list_offsets};
+pub(super) use offsets::{by_broker, delete_records_of, metadata_of, partitions_of};
 pub use offsets_file::OffsetsFile;
 pub use quorum::{Quorum, describe_quorum};
+pub(super) use reset::LogRanges;
 pub use reset::{ResetTarget, commit_offsets, plan_reset};
 pub(crate) use share_groups::delete_share_offsets;
 pub use share_groups::{
@@ -34,6 +39,7 @@ pub use share_groups::{
 };
 pub(super) use streams_groups::describe_streams_group;
 pub(crate) use topics::list_topics;
+pub(super) use topics::{create_partitions, delete_topics};
 pub use topics::{create_topic, delete_topic, describe_topics};
 
 /// Sends the requests of admin operations to a cluster.
@@ -117,6 +123,9 @@ pub enum Destination {
 /// The result of an admin operation whose requests are sent through the `Transport` implementation `C`.
 pub type AdminResult<T, C> = Result<T, AdminError<<C as Transport>::Error>>;
 
+/// The result of an admin operation on several resources: one result for each, in the order of the arguments.
+type BatchResult<T, C> = Result<Vec<AdminResult<T, C>>, <C as Transport>::Error>;
+
 /// The reason why an admin operation failed: either the `Transport` reported an error of type `E`, or a broker
 /// responded with an error code.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -151,6 +160,43 @@ fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> R
         Some(result) => Ok(result),
         None => C::missing_result(subject).map(|()| T::default()),
     }
+}
+
+/// Returns one result for each of `names`, in their order, because a broker may respond in any order. A missing result
+/// is treated as in [`single`].
+fn in_order<C: Transport, T: Default>(
+    names: &[&str],
+    results: Vec<T>,
+    name_of: fn(&T) -> &str,
+    subject: Option<&str>,
+) -> Result<Vec<T>, C::Error> {
+    // The versions of an API that take only one name do not repeat it in the response.
+    if names.len() == 1 {
+        return Ok(vec![single::<C, _>(results, subject)?]);
+    }
+    let positions: SortedMap<&str, usize> = names.iter().copied().zip(0..).collect();
+    let mut slots = Vec::from_iter(names.iter().map(|_| Vec::new()));
+    for result in results {
+        if let Some(&position) = positions.get(name_of(&result)) {
+            slots[position].push(result);
+        }
+    }
+    slots.into_iter().map(|slot| single::<C, _>(slot, subject)).collect()
+}
+
+/// Returns the first transient error among `codes`, or 0. It retries a batch that is safe to repeat.
+pub(super) fn any_transient(codes: impl IntoIterator<Item = i16>) -> i16 {
+    codes.into_iter().find(|code| is_transient(*code)).unwrap_or_default()
+}
+
+/// Returns the first of `codes` if all are transient errors, or else 0. It retries a batch only if no part of it has
+/// taken effect.
+fn all_transient(codes: impl Iterator<Item = i16> + Clone) -> i16 {
+    if codes.clone().all(is_transient) { any_transient(codes) } else { 0 }
+}
+
+pub(super) fn strs(names: &[String]) -> Vec<&str> {
+    names.iter().map(String::as_str).collect()
 }
 
 /// Applies a closure to the first element of a slice and returns the result, or `U::default()` if the slice is empty.

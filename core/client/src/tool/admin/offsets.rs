@@ -2,18 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::{id::TopicPartition, sorted::SortedMap};
-use lab_protocol::{
-    assign::by_topic,
-    wire::{
-        error::ErrorCode,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-        metadata::MetadataResponse,
-    },
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
 };
-use lab_runtime::command::admin;
+use lab_protocol::wire::{
+    delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic},
+    error::ErrorCode,
+    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    metadata::{MetadataResponse, MetadataResponsePartition},
+};
 
-use super::{AdminResult, Destination, Transport, check, first, is_transient};
+use super::{AdminResult, BatchResult, Destination, Transport, any_transient, check};
+
+const TIMEOUT_MS: i32 = 30_000;
 
 /// The leader's broker ID for each partition.
 pub type Leaders = BTreeMap<TopicPartition, i32>;
@@ -28,12 +30,45 @@ pub enum OnPartitionError {
     Skip,
 }
 
+/// Indexes the partitions of `metadata` by topic name and partition number.
+pub(in crate::tool) fn partitions_of(
+    metadata: &MetadataResponse,
+) -> SortedMap<(&str, i32), &MetadataResponsePartition> {
+    let mut all = SortedMap::new();
+    for topic in &metadata.topics {
+        let name = topic.name.as_deref().unwrap_or_default();
+        all.extend(topic.partitions.iter().map(|p| ((name, p.partition_index), p)));
+    }
+    all
+}
+
+/// Returns the metadata of the topics of `partitions`.
+pub(in crate::tool) fn metadata_of<'a, C: Transport>(
+    cluster: &mut C,
+    call: &str,
+    partitions: impl IntoIterator<Item = &'a TopicPartition>,
+) -> Result<MetadataResponse, C::Error> {
+    let topics: SortedSet<&str> = partitions.into_iter().map(|partition| partition.topic.as_str()).collect();
+    cluster.metadata(call, Some(&Vec::from_iter(topics)))
+}
+
+/// Groups `entries` by their broker, and then by topic, as a request to each broker lists them.
+pub(in crate::tool) fn by_broker<'a, T>(
+    entries: impl IntoIterator<Item = (i32, &'a str, T)>,
+) -> SortedMap<i32, SortedMap<&'a str, Vec<T>>> {
+    let mut brokers: SortedMap<i32, SortedMap<&str, Vec<T>>> = SortedMap::new();
+    for (broker, topic, entry) in entries {
+        brokers.entry(broker).or_default().entry(topic).or_default().push(entry);
+    }
+    brokers
+}
+
 /// Looks up the leader of each of `partitions` in `metadata`, and returns their broker IDs by partition. Omits
 /// partitions that are unknown or have no leader.
 pub fn leaders<'a>(metadata: &MetadataResponse, partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Leaders {
+    let known = partitions_of(metadata);
     let leader = |partition: &TopicPartition| {
-        let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic))?;
-        let found = topic.partitions.iter().find(|p| p.partition_index == partition.partition)?;
+        let found = known.get(&(partition.topic.as_str(), partition.partition))?;
         (found.leader_id >= 0).then(|| (partition.clone(), found.leader_id))
     };
     partitions.into_iter().filter_map(leader).collect()
@@ -48,20 +83,15 @@ pub fn list_offsets<C: Transport>(
     timestamp: i64,
     on_error: OnPartitionError,
 ) -> AdminResult<Offsets, C> {
-    let mut by_leader: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
-    for (partition, leader) in leaders {
-        by_leader.entry(*leader).or_default().push(partition.clone());
-    }
+    let entry = |partition_index| ListOffsetsPartition { partition_index, timestamp, ..Default::default() };
     let mut offsets = Offsets::new();
-    for (leader, partitions) in by_leader {
-        let partition = |partition_index| ListOffsetsPartition { partition_index, timestamp, ..Default::default() };
-        let topics = by_topic(&partitions)
-            .into_iter()
-            .map(|t| ListOffsetsTopic { name: t.topic, partitions: t.partitions.into_iter().map(partition).collect() });
+    for (leader, topics) in
+        by_broker(leaders.iter().map(|(it, leader)| (*leader, it.topic.as_str(), entry(it.partition))))
+    {
+        let topics = topics.into_iter().map(|(name, partitions)| ListOffsetsTopic { name: name.into(), partitions });
         let request = ListOffsetsRequest { replica_id: -1, topics: topics.collect(), ..Default::default() };
         let response = cluster.request("listOffsets", Destination::Broker(leader), &request, |response| {
-            let mut codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
-            codes.find(|code| is_transient(*code)).unwrap_or_default()
+            any_transient(response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code))
         })?;
         for topic in response.topics {
             for p in topic.partitions.iter().filter(|p| p.error_code == 0 || on_error == OnPartitionError::Fail) {
@@ -77,23 +107,52 @@ pub fn list_offsets<C: Transport>(
 /// Deletes the records of `partition` below the offset `before`, or below the high watermark if that is -1. Follows a
 /// failover of the leader. Returns the new low watermark.
 pub fn delete_records<C: Transport>(cluster: &mut C, partition: &TopicPartition, before: i64) -> AdminResult<i64, C> {
-    let request = admin::delete_records(partition.clone(), before);
+    delete_records_of(cluster, &[(partition.clone(), before)])?.remove(0)
+}
+
+/// Like [`delete_records`] for several partitions, with one request to each leader (`DeleteRecordsHandler`).
+pub(in crate::tool) fn delete_records_of<C: Transport>(
+    cluster: &mut C,
+    deletions: &[(TopicPartition, i64)],
+) -> BatchResult<i64, C> {
     cluster.retrying(|cluster| {
-        let metadata = cluster.metadata("deleteRecords", Some(&[&partition.topic]))?;
-        let mut all = metadata.topics.iter().flat_map(|topic| &topic.partitions);
-        let (code, low_watermark) = match all.find(|p| p.partition_index == partition.partition).map(|p| p.leader_id) {
-            None => match first(&metadata.topics, |topic| topic.error_code) {
-                0 => (ErrorCode::UnknownTopicOrPartition.code(), -1),
-                code => (code, -1),
-            },
-            Some(..0) => (ErrorCode::LeaderNotAvailable.code(), -1),
-            Some(leader) => {
-                let response = cluster.request("deleteRecords", Destination::Broker(leader), &request, |response| {
-                    first(&response.topics, |topic| first(&topic.partitions, |p| p.error_code))
-                })?;
-                first(&response.topics, |topic| first(&topic.partitions, |p| (p.error_code, p.low_watermark)))
+        let metadata = metadata_of(cluster, "deleteRecords", deletions.iter().map(|(partition, _)| partition))?;
+        let known = partitions_of(&metadata);
+        let leader_of = |it: &TopicPartition| known.get(&(it.topic.as_str(), it.partition)).map(|p| p.leader_id);
+        let entries = deletions.iter().filter_map(|(it, offset)| {
+            let entry = DeleteRecordsPartition { partition_index: it.partition, offset: *offset };
+            Some((leader_of(it).filter(|leader| *leader >= 0)?, it.topic.as_str(), entry))
+        });
+
+        let mut results = SortedMap::new();
+        for (leader, topics) in by_broker(entries) {
+            let topics =
+                topics.into_iter().map(|(name, partitions)| DeleteRecordsTopic { name: name.into(), partitions });
+            let request = DeleteRecordsRequest { topics: topics.collect(), timeout_ms: TIMEOUT_MS };
+            let response = cluster.request("deleteRecords", Destination::Broker(leader), &request, |response| {
+                any_transient(response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code))
+            })?;
+            for topic in response.topics {
+                let named =
+                    topic.partitions.into_iter().map(|p| (TopicPartition::new(&topic.name, p.partition_index), p));
+                results.extend(named);
             }
+        }
+
+        let failed = metadata.topics.iter().filter(|topic| topic.error_code != 0);
+        let topic_errors: SortedMap<_, _> = failed.map(|topic| (topic.name.as_deref(), topic.error_code)).collect();
+        let result = |(partition, _): &(TopicPartition, i64)| {
+            let result = results.get(partition);
+            let code = match leader_of(partition) {
+                None => *topic_errors
+                    .get(&Some(partition.topic.as_str()))
+                    .unwrap_or(&ErrorCode::UnknownTopicOrPartition.code()),
+                Some(..0) => ErrorCode::LeaderNotAvailable.code(),
+                Some(_) => result.map_or(ErrorCode::UnknownServerError.code(), |result| result.error_code),
+            };
+            check(code, None, || format!("cannot delete the records of {partition}"))?;
+            Ok(result.map_or(-1, |result| result.low_watermark))
         };
-        check(code, None, || format!("cannot delete the records of {partition}")).map(|()| low_watermark)
+        Ok(deletions.iter().map(result).collect())
     })
 }

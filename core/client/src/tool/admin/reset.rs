@@ -33,6 +33,46 @@ struct Position {
     committed: Option<i64>,
 }
 
+/// The offsets of some partitions from which a reset computes its result, for any number of groups.
+pub(in crate::tool) struct LogRanges {
+    starts: Offsets,
+    ends: Offsets,
+    at_time: Offsets,
+}
+
+impl LogRanges {
+    /// Queries `leaders` for the offsets that `target` needs.
+    pub(in crate::tool) fn list<C: Transport>(
+        cluster: &mut C,
+        leaders: &Leaders,
+        target: ResetTarget,
+        on_error: OnPartitionError,
+    ) -> AdminResult<Self, C> {
+        let starts = list_offsets(cluster, leaders, EARLIEST, on_error)?;
+        let ends = list_offsets(cluster, leaders, LATEST, on_error)?;
+        let at_time = match target {
+            ResetTarget::Time(time) => list_offsets(cluster, leaders, time, on_error)?,
+            _ => Offsets::new(),
+        };
+        Ok(Self { starts, ends, at_time })
+    }
+
+    /// Returns the new offset in `partition` of a group with these `committed` offsets, if it can be computed.
+    pub(in crate::tool) fn resolve(
+        &self,
+        partition: &TopicPartition,
+        target: ResetTarget,
+        committed: &CommittedOffsets,
+    ) -> Option<i64> {
+        target.resolve(Position {
+            start: self.starts.get(partition).copied(),
+            end: self.ends.get(partition).copied(),
+            at_time: self.at_time.get(partition).copied().filter(|offset| *offset >= 0),
+            committed: committed.get(partition).map(|committed| committed.offset),
+        })
+    }
+}
+
 /// Computes the offsets to which a group would be reset, without committing them. `committed` holds the group's current
 /// offsets. Omits any partition whose new offset cannot be computed, for example because `target` needs a leader or a
 /// committed offset that is missing.
@@ -44,21 +84,8 @@ pub fn plan_reset<'a, C: Transport>(
     target: ResetTarget,
     on_error: OnPartitionError,
 ) -> AdminResult<Offsets, C> {
-    let starts = list_offsets(cluster, leaders, EARLIEST, on_error)?;
-    let ends = list_offsets(cluster, leaders, LATEST, on_error)?;
-    let at_time = match target {
-        ResetTarget::Time(time) => list_offsets(cluster, leaders, time, on_error)?,
-        _ => Offsets::new(),
-    };
-    let new_offset = |partition: &TopicPartition| {
-        let position = Position {
-            start: starts.get(partition).copied(),
-            end: ends.get(partition).copied(),
-            at_time: at_time.get(partition).copied().filter(|offset| *offset >= 0),
-            committed: committed.get(partition).map(|committed| committed.offset),
-        };
-        Some((partition.clone(), target.resolve(position)?))
-    };
+    let ranges = LogRanges::list(cluster, leaders, target, on_error)?;
+    let new_offset = |it: &TopicPartition| Some((it.clone(), ranges.resolve(it, target, committed)?));
     Ok(partitions.into_iter().filter_map(new_offset).collect())
 }
 

@@ -2,13 +2,13 @@
 
 use lab_common::order::Order;
 use lab_protocol::wire::{
+    create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
     create_topics::{CreatableTopic, CreateTopicsRequest},
-    delete_topics::DeleteTopicsRequest,
+    delete_topics::{DeleteTopicState, DeleteTopicsRequest},
     metadata::MetadataResponseTopic,
 };
-use lab_runtime::command::admin;
 
-use super::{AdminResult, Destination, Transport, check, first, single};
+use super::{AdminResult, BatchResult, Destination, Transport, all_transient, check, first, in_order, single};
 
 const TIMEOUT_MS: i32 = 30_000;
 
@@ -46,14 +46,43 @@ pub fn create_topic<C: Transport>(cluster: &mut C, topic: CreatableTopic) -> Adm
 
 /// Deletes a topic with all its records.
 pub fn delete_topic<C: Transport>(cluster: &mut C, name: &str) -> AdminResult<(), C> {
-    // From version 6, a topic is identified by name or by ID (KIP-516).
-    let request = |version: i16| match version {
-        ..6 => DeleteTopicsRequest { topics: Vec::new(), topic_names: vec![name.into()], timeout_ms: TIMEOUT_MS },
-        _ => admin::delete_topic(name.into()),
+    delete_topics(cluster, &[name])?.remove(0)
+}
+
+/// Like [`delete_topic`] for several topics.
+pub(in crate::tool) fn delete_topics<C: Transport>(cluster: &mut C, names: &[&str]) -> BatchResult<(), C> {
+    let request = |version: i16| {
+        let mut request = DeleteTopicsRequest { timeout_ms: TIMEOUT_MS, ..Default::default() };
+        for &name in names {
+            // From version 6, a topic is identified by name or by ID (KIP-516).
+            match version {
+                ..6 => request.topic_names.push(name.into()),
+                _ => request.topics.push(DeleteTopicState { name: Some(name.into()), ..Default::default() }),
+            }
+        }
+        request
     };
     let response = cluster.request_with(i16::MAX, "deleteTopics", Destination::Controller, request, |response| {
-        first(&response.responses, |topic| topic.error_code)
+        all_transient(response.responses.iter().map(|topic| topic.error_code))
     })?;
-    let result = single::<C, _>(response.responses, Some("topic"))?;
-    check(result.error_code, result.error_message, || format!("cannot delete topic {name}"))
+    let results =
+        in_order::<C, _>(names, response.responses, |it| it.name.as_deref().unwrap_or_default(), Some("topic"))?;
+    let results = names.iter().zip(results);
+    Ok(results
+        .map(|(name, it)| check(it.error_code, it.error_message, || format!("cannot delete topic {name}")))
+        .collect())
+}
+
+/// Adds partitions to each of `topics`.
+pub(in crate::tool) fn create_partitions<C: Transport>(
+    cluster: &mut C,
+    topics: Vec<CreatePartitionsTopic>,
+) -> BatchResult<(), C> {
+    let request = CreatePartitionsRequest { topics, timeout_ms: TIMEOUT_MS, validate_only: false };
+    let response = cluster.request("createPartitions", Destination::Controller, &request, |response| {
+        all_transient(response.results.iter().map(|topic| topic.error_code))
+    })?;
+    let names = Vec::from_iter(request.topics.iter().map(|topic| topic.name.as_str()));
+    let results = in_order::<C, _>(&names, response.results, |it| &it.name, Some("topic"))?.into_iter();
+    Ok(results.map(|it| check(it.error_code, it.error_message, || format!("cannot alter topic {}", it.name))).collect())
 }

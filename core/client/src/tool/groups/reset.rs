@@ -2,17 +2,22 @@
 
 use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, order::Order, printable::printable};
+use lab_common::{
+    id::TopicPartition,
+    order::Order,
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::command::OffsetReset;
 
 use super::date::unix_ms;
 use crate::tool::{
     admin::{
-        self, AdminError, CommittedOffsets, Offsets, OffsetsFile, OnPartitionError, ResetTarget, Transport, first,
+        self, AdminError, CommittedOffsets, LogRanges, Offsets, OffsetsFile, OnPartitionError, ResetTarget, Transport,
     },
     cluster::{Cluster, Stop, check, failed, misused},
-    coordinator::coordinator_of_group,
+    coordinator::Coordinators,
     errors::default_message,
     flags::Flags,
     format::Table,
@@ -59,6 +64,9 @@ pub(in crate::tool) fn target(flags: &Flags, now_ms: i64) -> Result<ResetTarget,
     })
 }
 
+/// The partitions of one group to reset, each with its target.
+pub(in crate::tool) type Targets = Vec<(TopicPartition, ResetTarget)>;
+
 /// The source of the new offsets.
 pub(in crate::tool) enum Scenario {
     Target(ResetTarget),
@@ -74,25 +82,25 @@ impl Scenario {
         file.map(Self::File).or_else(|why| failed(format!("Invalid offsets in {path}: {why}")))
     }
 
-    /// Returns the partitions to reset for `group`, which is of this `kind`, each with its target.
+    /// Returns the partitions to reset for `group`, each with its target. `named` holds the [`named_partitions`].
     pub(in crate::tool) fn targets(
         &self,
         flags: &Flags,
-        (kind, group): (&str, &str),
+        group: &str,
         committed: &CommittedOffsets,
-        cluster: &mut Cluster<'_, '_>,
-    ) -> Result<Vec<(TopicPartition, ResetTarget)>, Stop> {
-        let named = named_partitions(flags, kind, cluster)?;
+        named: &[TopicPartition],
+    ) -> Result<Targets, Stop> {
         let offsets = match self {
             Self::Target(target) => {
-                let partitions = if flags.has("all-topics") { committed.keys().cloned().collect() } else { named };
+                let partitions =
+                    if flags.has("all-topics") { committed.keys().cloned().collect() } else { named.to_vec() };
                 return Ok(partitions.into_iter().map(|partition| (partition, *target)).collect());
             }
             Self::File(file) => file.of(group).into_iter().flatten(),
         };
         // Kafka ignores `--topic` here, and would reset such a partition too.
         if let Some((other, _)) =
-            offsets.clone().find(|(partition, _)| flags.has("topic") && !named.contains(partition))
+            offsets.clone().find(|(partition, _)| flags.has("topic") && named.binary_search(partition).is_err())
         {
             return failed(format!("The file has an offset for {other}, which --topic does not select"));
         }
@@ -124,14 +132,56 @@ pub(super) fn reset(
              scripting this command and want to keep the current default behavior without prompting.",
         );
     }
-    let (mut table, mut exported) = (Table::new(&COLUMNS), String::new());
-    for group in groups {
-        if matches!(&scenario, Scenario::File(file) if file.of(group).is_none()) {
+    let plans =
+        cluster.each_batch(groups, move |groups, flags, cluster, out| plan(&scenario, groups, flags, cluster, out))?;
+    let plans = plans.concat();
+    if flags.has("execute") {
+        cluster.each(plans.clone(), |(group, offsets), _, cluster, _| {
+            Ok(admin::with_group_coordinator(cluster, group, |cluster, at| {
+                admin::commit_offsets(cluster, group, at, offsets)
+            })?)
+        })?;
+    }
+    print(&plans, Table::new(&COLUMNS), flags, out)
+}
+
+/// Prints the new offsets of each group in `table`, or as a file for `--export`.
+pub(in crate::tool) fn print(
+    plans: &[(String, Offsets)],
+    mut table: Table,
+    flags: &Flags,
+    out: &mut Out,
+) -> Result<(), Stop> {
+    let names_groups = only_group(flags).is_none();
+    let mut exported = String::new();
+    for (group, offsets) in plans {
+        for (partition, offset) in offsets {
+            table.push(&[group, &partition.topic, &partition.partition.to_string(), &offset.to_string()]);
+            exported += &OffsetsFile::line(names_groups.then_some(group.as_str()), partition, *offset);
+        }
+    }
+    Ok(if flags.has("export") { writeln!(out, "{exported}") } else { write!(out, "{table}") }?)
+}
+
+/// Returns the new offsets of each group in a batch, and reports the groups that cannot be reset.
+fn plan(
+    scenario: &Scenario,
+    groups: &[String],
+    flags: &Flags,
+    cluster: &mut Cluster<'_, '_>,
+    out: &mut Out,
+) -> Result<Vec<(String, Offsets)>, Stop> {
+    let groups = admin::strs(groups);
+    let coordinators = Coordinators::find(&groups, cluster)?;
+    let descriptions = coordinators.request(cluster, admin::describe_groups)?;
+    let committed = coordinators.request(cluster, admin::committed_offsets_of)?;
+    let mut inactive = Vec::new();
+    for ((&group, description), committed) in groups.iter().zip(descriptions).zip(committed) {
+        if matches!(scenario, Scenario::File(file) if file.of(group).is_none()) {
             out.error(&format!("\nError: No reset plan for group {} found", printable(group)));
             continue;
         }
-        let coordinator = coordinator_of_group(group, cluster)?.node_id;
-        let description = match admin::describe_group(cluster, group, coordinator) {
+        let description = match description {
             // Offsets can be committed for a group that does not exist yet.
             Err(AdminError::Rejected { code, .. }) if code == ErrorCode::GroupIdNotFound.code() => None,
             description => Some(description?),
@@ -143,21 +193,18 @@ pub(super) fn reset(
             ));
             continue;
         }
-        let committed = admin::committed_offsets(cluster, group, coordinator)?;
-        let mut offsets = Offsets::new();
-        for (partition, target) in scenario.targets(flags, ("consumer", group), &committed, cluster)? {
-            let offset = new_offset(target, &partition, &committed, cluster)?;
-            table.push(&[group, &partition.topic, &partition.partition.to_string(), &offset.to_string()]);
-            exported += &OffsetsFile::line(only_group(flags).is_none().then_some(group.as_str()), &partition, offset);
-            offsets.insert(partition, offset);
-        }
-        if flags.has("execute") {
-            admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
-                admin::commit_offsets(cluster, group, coordinator, &offsets)
-            })?;
-        }
+        inactive.push((group, committed?));
     }
-    Ok(if flags.has("export") { writeln!(out, "{exported}") } else { write!(out, "{table}") }?)
+    if inactive.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let named = named_partitions(flags, "consumer", cluster)?;
+    let mut resets = Vec::new();
+    for (group, committed) in &inactive {
+        resets.push((scenario.targets(flags, group, committed, &named)?, committed));
+    }
+    Ok(inactive.iter().map(|(group, _)| (*group).to_owned()).zip(new_offsets(&resets, cluster)?).collect())
 }
 
 /// Returns the sorted partitions that the flags select. `--topic orders` selects a whole topic, and
@@ -168,15 +215,26 @@ pub(in crate::tool) fn named_partitions(
     kind: &str,
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<Vec<TopicPartition>, Stop> {
+    let texts = flags.values("topic").chain(flags.values("input-topic"));
+    let selections = Vec::from_iter(
+        texts.map(|text| text.split_once(':').map_or((text, text, None), |(topic, only)| (text, topic, Some(only)))),
+    );
+    if selections.is_empty() {
+        return Ok(Vec::new());
+    }
+    let names: SortedSet<&str> = selections.iter().map(|(_, topic, _)| *topic).collect();
+    let metadata = cluster.metadata("describeTopics", Some(&Vec::from_iter(names)))?;
+    let topics: SortedMap<_, _> = metadata.topics.iter().map(|topic| (topic.name.as_deref(), topic)).collect();
+
     let mut all = Vec::new();
-    for text in flags.values("topic").chain(flags.values("input-topic")) {
-        let (topic, only) = text.split_once(':').map_or((text, None), |(topic, only)| (topic, Some(only)));
-        let topics = admin::describe_topics(cluster, Some(&[topic]))?;
-        if let code @ 1.. = first(&topics, |topic| topic.error_code) {
+    for (text, topic, only) in selections {
+        let found = topics.get(&Some(topic));
+        if let Some(code @ 1..) = found.map(|topic| topic.error_code) {
             let why = default_message(ErrorCode::from_code(code));
             return failed(format!("Executing {kind} group command failed due to {why}"));
         }
-        let existing: Vec<i32> = topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.partition_index).collect();
+        let existing: SortedSet<i32> =
+            found.iter().flat_map(|topic| &topic.partitions).map(|p| p.partition_index).collect();
         let Some(only) = only else {
             all.extend(existing.iter().map(|&index| TopicPartition::new(topic, index)));
             continue;
@@ -194,26 +252,35 @@ pub(in crate::tool) fn named_partitions(
     Ok(all)
 }
 
-/// Computes the offset to which the group would be reset in `partition`, without committing it. `committed` holds the
-/// group's current offsets. Fails if the partition has no leader, or if `--shift-by` finds no committed offset.
-pub(in crate::tool) fn new_offset(
-    target: ResetTarget,
-    partition: &TopicPartition,
-    committed: &CommittedOffsets,
+/// Computes the new offsets of several groups, without committing them. Each of `resets` has a group's targets and its
+/// current offsets. Fails if a partition has no leader, or if `--shift-by` finds no committed offset.
+pub(in crate::tool) fn new_offsets(
+    resets: &[(Targets, &CommittedOffsets)],
     cluster: &mut Cluster<'_, '_>,
-) -> Result<i64, Stop> {
-    let metadata = cluster.metadata("listOffsets", Some(&[&partition.topic]))?;
-    check(first(&metadata.topics, |topic| topic.error_code), None)?;
-    if !metadata.topics.iter().flat_map(|topic| &topic.partitions).any(|p| p.partition_index == partition.partition) {
-        return failed(format!("The partition {partition} does not exist"));
+) -> Result<Vec<Offsets>, Stop> {
+    let targets = resets.iter().flat_map(|(targets, _)| targets);
+    let partitions = targets.clone().map(|(partition, _)| partition);
+    let metadata = admin::metadata_of(cluster, "listOffsets", partitions.clone())?;
+    metadata.topics.iter().try_for_each(|topic| check(topic.error_code, None))?;
+    let known = admin::partitions_of(&metadata);
+    if let Some(unknown) = partitions.clone().find(|it| !known.contains_key(&(it.topic.as_str(), it.partition))) {
+        return failed(format!("The partition {unknown} does not exist"));
     }
-    let leaders = admin::leaders(&metadata, [partition]);
-    let mut plan = admin::plan_reset(cluster, [partition], &leaders, committed, target, OnPartitionError::Fail)?;
-    match (plan.remove(partition), target, leaders.contains_key(partition)) {
-        (Some(offset), _, true) => Ok(offset),
+
+    // The targets differ only in the offsets from a file, so any of them selects the queries.
+    let target = targets.map(|(_, target)| *target).next().unwrap_or(ResetTarget::Current);
+    let leaders = admin::leaders(&metadata, partitions);
+    let ranges = LogRanges::list(cluster, &leaders, target, OnPartitionError::Fail)?;
+    let new_offset = |(partition, target): &(TopicPartition, ResetTarget), committed| match (
+        ranges.resolve(partition, *target, committed),
+        target,
+        leaders.contains_key(partition),
+    ) {
+        (Some(offset), _, true) => Ok((partition.clone(), offset)),
         (None, ResetTarget::Shift(_), true) => {
             failed(format!("Cannot shift offset for partition {partition} since there is no current committed offset"))
         }
         _ => failed(default_message(ErrorCode::LeaderNotAvailable)),
-    }
+    };
+    resets.iter().map(|(targets, committed)| targets.iter().map(|it| new_offset(it, committed)).collect()).collect()
 }

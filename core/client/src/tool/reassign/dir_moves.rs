@@ -4,9 +4,7 @@
 use std::fmt::Write;
 
 use lab_common::{id::TopicPartition, printable::printable, sorted::SortedMap};
-use lab_protocol::wire::{
-    alter_replica_log_dirs::AlterReplicaLogDirsResponse, describe_log_dirs::DescribeLogDirsResult, error::ErrorCode,
-};
+use lab_protocol::wire::{alter_replica_log_dirs::AlterReplicaLogDirsResponse, error::ErrorCode};
 use lab_runtime::command::admin::move_replicas;
 
 use super::{ANY_DIR, Move};
@@ -31,14 +29,39 @@ pub(super) fn targets(moves: &[Move]) -> Targets {
     targets
 }
 
-/// Whether `dir` holds the current or the future replica of `partition`.
-pub(super) fn holds(dir: &DescribeLogDirsResult, partition: &TopicPartition, is_future: bool) -> bool {
-    let logs = dir.topics.iter().filter(|topic| topic.name == partition.topic).flat_map(|topic| &topic.partitions);
-    logs.into_iter().any(|log| log.partition_index == partition.partition && log.is_future_key == is_future)
+/// The log directory of each replica on one broker.
+#[derive(Default)]
+pub(super) struct Placement {
+    /// The directories by partition, and by whether the replica is a future one.
+    dirs: SortedMap<(TopicPartition, bool), String>,
+    only_dir: Option<String>,
+}
+
+impl Placement {
+    pub(super) fn describe(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Self, Stop> {
+        let all = log_dirs::dirs(broker, cluster)?;
+        let mut dirs = SortedMap::new();
+        for dir in &all {
+            for topic in &dir.topics {
+                for log in &topic.partitions {
+                    dirs.insert(
+                        (TopicPartition::new(&topic.name, log.partition_index), log.is_future_key),
+                        dir.log_dir.clone(),
+                    );
+                }
+            }
+        }
+        Ok(Self { dirs, only_dir: all.first().filter(|_| all.len() == 1).map(|dir| dir.log_dir.clone()) })
+    }
+
+    /// Returns the directory that holds `partition`, or else the broker's directory if it has only one.
+    pub(super) fn dir_of(&self, partition: &TopicPartition) -> Option<&str> {
+        self.dirs.get(&(partition.clone(), false)).or(self.only_dir.as_ref()).map(String::as_str)
+    }
 }
 
 /// Starts each move. A broker that does not host its replica yet is asked again.
-pub(super) fn start(targets: &Targets, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+pub(super) fn start(targets: Targets, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     fn error(response: &AlterReplicaLogDirsResponse) -> i16 {
         response.results.iter().flat_map(|topic| &topic.partitions).next().map_or(0, |result| result.error_code)
     }
@@ -46,8 +69,7 @@ pub(super) fn start(targets: &Targets, cluster: &mut Cluster<'_, '_>, out: &mut 
         ErrorCode::ReplicaNotAvailable => ErrorCode::NotLeaderOrFollower.code(),
         _ => 0,
     };
-    for ((broker, partition), dir) in targets {
-        cluster.checkpoint();
+    let started = cluster.each(targets, move |((broker, partition), dir), _, cluster, out| {
         let request = move_replicas([(partition.clone(), dir.clone())]);
         let response = cluster.request("alterReplicaLogDirs", Destination::Broker(*broker), &request, retried)?;
         if error(&response) != 0 {
@@ -56,9 +78,9 @@ pub(super) fn start(targets: &Targets, cluster: &mut Cluster<'_, '_>, out: &mut 
         }
         let line =
             format!("Successfully started moving log directory to {dir} for replica {partition} with broker {broker} ");
-        writeln!(out, "{}", printable(&line))?;
-    }
-    Ok(())
+        Ok(writeln!(out, "{}", printable(&line))?)
+    });
+    started.map(drop)
 }
 
 /// Prints the state of each move, and returns whether all are over.
@@ -90,23 +112,23 @@ pub(super) fn verify(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Ou
 }
 
 /// Cancels the moves in progress, by moving each replica to where it is.
-pub(super) fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+pub(super) fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     cluster.checkpoint();
     let [mut current, future] = locate(&targets(moves), cluster)?;
     current.retain(|replica, _| future.contains_key(replica));
-    start(&current, cluster, out)
+    start(current, cluster)
 }
 
 /// Returns the directories of the current and of the future replicas among `targets`.
 fn locate(targets: &Targets, cluster: &mut Cluster<'_, '_>) -> Result<[Targets; 2], Stop> {
-    let (mut found, mut described) = ([Targets::new(), Targets::new()], (-1, Vec::new()));
+    let (mut found, mut described) = ([Targets::new(), Targets::new()], (-1, Placement::default()));
     for replica @ (broker, partition) in targets.keys() {
         if described.0 != *broker {
-            described = (*broker, log_dirs::dirs(*broker, cluster)?);
+            described = (*broker, Placement::describe(*broker, cluster)?);
         }
         for (found, is_future) in found.iter_mut().zip([false, true]) {
-            let dir = described.1.iter().find(|dir| holds(dir, partition, is_future));
-            found.extend(dir.map(|dir| (replica.clone(), dir.log_dir.clone())));
+            let dir = described.1.dirs.get(&(partition.clone(), is_future));
+            found.extend(dir.map(|dir| (replica.clone(), dir.clone())));
         }
     }
     Ok(found)

@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use lab_common::{id::NodeId, order::Order};
+use lab_common::{id::NodeId, order::Order, sorted::SortedMap};
 use lab_protocol::wire::metadata::{MetadataResponse, MetadataResponseTopic};
 use lab_runtime::placement::{Racks, UsableBroker};
 
@@ -28,9 +28,10 @@ pub(super) fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -
     let metadata = cluster.metadata("describeTopics", None)?;
     let brokers = brokers(flags, &metadata)?;
     let mut rng = fastrand::Rng::with_seed(cluster.ctx.now.wall_ms.cast_unsigned());
+    let topics: SortedMap<_, _> = metadata.topics.iter().map(|topic| (topic.name.as_ref(), topic)).collect();
     let mut moves = Vec::new();
     for name in &names {
-        let Some(topic) = metadata.topics.iter().find(|topic| topic.name.as_ref() == Some(name)) else {
+        let Some(topic) = topics.get(&Some(name)) else {
             return failed(format!("Topic {name} not found."));
         };
         moves.extend(propose(name, topic, &brokers, &mut rng)?);

@@ -13,7 +13,7 @@ use lab_protocol::wire::{list_partition_reassignments::OngoingPartitionReassignm
 
 use super::{Move, current_replicas};
 use crate::tool::{
-    admin::{BROKER, TOPIC, Transport, alter_configs},
+    admin::{BROKER, Transport, alter_configs, alter_topic_configs},
     cluster::{Cluster, Stop},
     json::Entry,
     streams::Out,
@@ -43,8 +43,8 @@ pub(super) fn set(
     for (partition, p) in ongoing {
         plan.insert(partition.clone(), [without(&p.replicas, &p.adding_replicas), p.adding_replicas.clone()]);
     }
-    for one in moves {
-        let current = || [current_replicas(metadata, &one.partition()).unwrap_or_default(), Vec::new()];
+    for (one, current) in moves.iter().zip(current_replicas(metadata, moves)) {
+        let current = || [current.unwrap_or_default(), Vec::new()];
         let [sources, destinations] = plan.entry(one.partition()).or_insert_with(current);
         *destinations = without(&one.replicas, sources);
     }
@@ -54,15 +54,9 @@ pub(super) fn set(
             pairs.extend(brokers.iter().map(|broker| format!("{}:{broker}", partition.partition)));
         }
     }
-    for (topic, sides) in topics {
-        let lists = sides.map(|pairs| Vec::from_iter(pairs).join(","));
-        alter_configs(
-            cluster,
-            TOPIC,
-            topic,
-            TOPIC_THROTTLES.into_iter().zip(lists.iter().map(|it| Some(it.as_str()))),
-        )?;
-    }
+    let list = |pairs: SortedSet<String>| Some(Vec::from_iter(pairs).join(","));
+    let topics = Vec::from_iter(topics.into_iter().map(|(topic, sides)| (topic.to_owned(), sides.map(list))));
+    alter_topic_configs(cluster, TOPIC_THROTTLES, &topics)?;
     let rate = rate.to_string();
     for broker in plan.values().flatten().flatten().collect::<SortedSet<_>>() {
         let rates = BROKER_THROTTLES[..2].iter().map(|key| (*key, Some(rate.as_str())));
@@ -102,8 +96,8 @@ pub(super) fn clear(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out
         plural(topics.len(), "topic"),
         printable(&topics.join(","))
     )?;
-    for topic in topics {
-        alter_configs(cluster, TOPIC, topic, TOPIC_THROTTLES.map(|key| (key, None)))?;
-    }
-    Ok(())
+    let cleared = Vec::from_iter(topics.into_iter().map(|topic| (topic.to_owned(), [None, None])));
+    cluster
+        .each_batch(&cleared, |topics, _, cluster, _| Ok(alter_topic_configs(cluster, TOPIC_THROTTLES, topics)?))
+        .map(drop)
 }

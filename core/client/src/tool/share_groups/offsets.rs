@@ -6,12 +6,12 @@ use lab_common::{order::Order, printable::printable, sorted::SortedSet};
 use lab_protocol::wire::error::ErrorCode;
 
 use crate::tool::{
-    admin::{self, AdminError, CommittedOffset, CommittedOffsets, Offsets, OffsetsFile},
+    admin::{self, AdminError, CommittedOffset, CommittedOffsets},
     cluster::{Cluster, Stop, ToolError, misused},
     coordinator::coordinator_of_group,
     flags::Flags,
     format::Table,
-    groups::reset::{COLUMNS, Scenario, new_offset},
+    groups::reset::{COLUMNS, Scenario, named_partitions, new_offsets, print},
     streams::Out,
 };
 
@@ -37,12 +37,8 @@ pub(super) fn reset(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out)
             known.insert(partition, offset);
         }
     }
-    let (mut table, mut offsets) = (Table::new(&COLUMNS), Offsets::new());
-    for (partition, target) in scenario.targets(flags, ("share", group), &known, cluster)? {
-        let offset = new_offset(target, &partition, &current, cluster)?;
-        table.push(&[group, &partition.topic, &partition.partition.to_string(), &offset.to_string()]);
-        offsets.insert(partition, offset);
-    }
+    let targets = scenario.targets(flags, group, &known, &named_partitions(flags, "share", cluster)?)?;
+    let offsets = new_offsets(&[(targets, &current)], cluster)?.remove(0);
     if flags.has("execute") && !offsets.is_empty() {
         let altered = admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
             admin::alter_share_offsets(cluster, group, coordinator, &offsets)
@@ -62,9 +58,7 @@ pub(super) fn reset(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out)
             result => result?,
         }
     }
-    let exported: String =
-        offsets.iter().map(|(partition, offset)| OffsetsFile::line(None, partition, *offset)).collect();
-    Ok(if flags.has("export") { writeln!(out, "{exported}") } else { write!(out, "{table}") }?)
+    print(&[(group.into(), offsets)], Table::new(&COLUMNS), flags, out)
 }
 
 /// Checks the flags of `--reset-offsets` (`ShareGroupCommandOptions.checkArgs`).

@@ -7,7 +7,8 @@ use lab_protocol::wire::streams_group_describe::DescribedGroup;
 
 use super::subtopologies;
 use crate::tool::{
-    admin::{self, AdminError},
+    admin::AdminError,
+    changes::delete_topics,
     cluster::{Cluster, Stop, ToolError, failed},
     errors::exception,
     flags::Flags,
@@ -67,11 +68,11 @@ pub(super) fn selected(flags: &Flags, group: &DescribedGroup, out: &mut Out) -> 
 /// Deletes `topics`, and returns those that remain, each with its error.
 pub(super) fn delete(topics: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<(String, ToolError)>, Stop> {
     let mut errors = Vec::new();
-    for topic in topics {
-        match admin::delete_topic(cluster, topic) {
+    for (topic, result) in delete_topics(topics, cluster)? {
+        match result {
             Ok(()) => {}
             Err(AdminError::Rejected { code, message, .. }) => {
-                errors.push((topic.clone(), ToolError::new(code, message.as_deref())));
+                errors.push((topic, ToolError::new(code, message.as_deref())));
             }
             Err(AdminError::Transport(stop)) => return Err(stop),
         }
@@ -86,8 +87,10 @@ pub(super) fn delete_of_groups(
     out: &mut Out,
 ) -> Result<(), Stop> {
     let (mut names, mut failures) = (Vec::new(), String::new());
-    for (name, topics) in groups.iter().filter(|(_, topics)| !topics.is_empty()) {
-        let errors = delete(topics, cluster)?;
+    let groups = groups.iter().filter(|(_, topics)| !topics.is_empty());
+    let errors = cluster
+        .each(groups.clone().map(|(_, topics)| topics.clone()), |topics, _, cluster, _| delete(topics, cluster))?;
+    for ((name, _), errors) in groups.zip(errors) {
         errors
             .iter()
             .try_for_each(|(topic, _)| writeln!(out, "Failed to delete internal topic: {}", printable(topic)))?;

@@ -2,19 +2,23 @@
 
 use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable, sorted::SortedSet};
+use lab_common::{
+    id::TopicPartition,
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{error::ErrorCode, streams_group_describe::DescribedGroup};
 
 use super::{description, internal_topics, subtopologies};
 use crate::tool::{
-    admin::{self, CommittedOffsets, Offsets, OffsetsFile, ResetTarget},
+    admin::{self, CommittedOffsets, Offsets, ResetTarget},
     cluster::{Cluster, Stop, ToolError, misused},
     errors::exception,
     flags::Flags,
     format::Table,
     groups::{
         request_offset_deletion,
-        reset::{Scenario, named_partitions, new_offset, only_group},
+        reset::{Scenario, named_partitions, new_offsets, only_group, print},
     },
     streams::Out,
 };
@@ -48,44 +52,51 @@ pub(super) fn reset(
     out: &mut Out,
 ) -> Result<(), Stop> {
     let scenario = Scenario::of(flags, cluster.ctx.now.wall_ms)?;
-    let mut table = Table::new(&[("GROUP", 30), ("TOPIC", 30), ("PARTITION", 10), ("NEW-OFFSET", 0)]);
-    let mut exported = String::new();
-    for id in groups {
-        let (group, name) = (description(id, cluster)?, printable(id));
-        if !matches!(group.group_state.as_str(), "Empty" | "Dead") {
-            let state = printable(&group.group_state);
-            out.error(&format!(
-                "\nError: Assignments can only be reset if the group '{name}' is inactive, but the current state is {state}."
-            ));
-            continue;
+    let plans = cluster.each(groups.clone(), move |id, flags, cluster, out| {
+        Ok(reset_group(id, &scenario, flags, cluster, out)?.map(|offsets| (id.clone(), offsets)))
+    })?;
+    let table = Table::new(&[("GROUP", 30), ("TOPIC", 30), ("PARTITION", 10), ("NEW-OFFSET", 0)]);
+    print(&Vec::from_iter(plans.into_iter().flatten()), table, flags, out)
+}
+
+/// Returns the new offsets of the group `id`, or `None` after reporting why it is skipped.
+fn reset_group(
+    id: &str,
+    scenario: &Scenario,
+    flags: &Flags,
+    cluster: &mut Cluster<'_, '_>,
+    out: &mut Out,
+) -> Result<Option<Offsets>, Stop> {
+    let (group, name) = (description(id, cluster)?, printable(id));
+    if !matches!(group.group_state.as_str(), "Empty" | "Dead") {
+        let state = printable(&group.group_state);
+        out.error(&format!(
+            "\nError: Assignments can only be reset if the group '{name}' is inactive, but the current state is {state}."
+        ));
+        return Ok(None);
+    }
+    let committed = committed_offsets(id, cluster)?;
+    let targets = match targets(flags, scenario, (&group, &committed), cluster)? {
+        Ok(targets) => targets,
+        Err(why) => {
+            out.error(&format!("\nError: {why}"));
+            return Ok(None);
         }
-        let committed = committed_offsets(id, cluster)?;
-        let targets = match targets(flags, &scenario, (&group, &committed), cluster)? {
-            Ok(targets) => targets,
-            Err(why) => {
-                out.error(&format!("\nError: {why}"));
-                continue;
-            }
-        };
-        let (topics, mut offsets) = (internal_topics::selected(flags, &group, out)?, Offsets::new());
-        for (partition, target) in targets {
-            let offset = new_offset(target, &partition, &committed, cluster)?;
-            table.push(&[id, &partition.topic, &partition.partition.to_string(), &offset.to_string()]);
-            exported += &OffsetsFile::line(only_group(flags).is_none().then_some(id.as_str()), &partition, offset);
-            offsets.insert(partition, offset);
-        }
-        if flags.has("execute") {
-            admin::with_group_coordinator(cluster, id, |cluster, at| admin::commit_offsets(cluster, id, at, &offsets))?;
-            if let Some((_, error)) = internal_topics::delete(&topics, cluster)?.first() {
-                let why = match error.code {
-                    ErrorCode::UnknownTopicOrPartition => "because the topics do not exist.".into(),
-                    _ => format!("due to {}", exception(error)),
-                };
-                out.error(&format!("\nError: Deleting internal topics for group '{name}' failed {why}"));
-            }
+    };
+
+    let topics = internal_topics::selected(flags, &group, out)?;
+    let offsets = new_offsets(&[(targets, &committed)], cluster)?.remove(0);
+    if flags.has("execute") {
+        admin::with_group_coordinator(cluster, id, |cluster, at| admin::commit_offsets(cluster, id, at, &offsets))?;
+        if let Some((_, error)) = internal_topics::delete(&topics, cluster)?.first() {
+            let why = match error.code {
+                ErrorCode::UnknownTopicOrPartition => "because the topics do not exist.".into(),
+                _ => format!("due to {}", exception(error)),
+            };
+            out.error(&format!("\nError: Deleting internal topics for group '{name}' failed {why}"));
         }
     }
-    Ok(if flags.has("export") { writeln!(out, "{exported}") } else { write!(out, "{table}") }?)
+    Ok(Some(offsets))
 }
 
 /// The partitions of one group to reset, each with its target, or the reason why that group is skipped.
@@ -108,7 +119,10 @@ fn targets(
         }
         Scenario::File(file) => match file.of(&group.group_id) {
             None => Err(format!("No reset plan for group {name} found")),
-            Some(offsets) => match offsets.keys().find(|it| flags.has("input-topic") && !named.contains(it)) {
+            Some(offsets) => match offsets
+                .keys()
+                .find(|it| flags.has("input-topic") && named.binary_search(it).is_err())
+            {
                 Some(other) => Err(format!("The file has an offset for {other}, which --input-topic does not select")),
                 None => Ok(offsets.iter().map(|(it, offset)| (it.clone(), ResetTarget::Offset(*offset))).collect()),
             },
@@ -145,10 +159,13 @@ pub(super) fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out
     };
     let response = request_offset_deletion(id, &partitions, cluster)?;
     let mut table = Table::new(&[("TOPIC", 15), ("PARTITION", 10), ("STATUS", 0)]);
+    let mut codes = SortedMap::new();
+    for topic in &response.topics {
+        codes.extend(topic.partitions.iter().map(|it| ((&topic.name, it.partition_index), it.error_code)));
+    }
     let mut has_error = false;
     for name in &partitions {
-        let results = response.topics.iter().filter(|topic| topic.name == name.topic).flat_map(|it| &it.partitions);
-        let own = results.filter(|it| it.partition_index == name.partition).map(|it| it.error_code);
+        let own = codes.get(&(&name.topic, name.partition)).copied().into_iter();
         let error = own.chain([response.error_code]).find(|code| *code != 0).map(|code| ToolError::new(code, None));
         has_error |= error.is_some();
         let status = error.map_or_else(|| "Successful".into(), |error| format!("Error: {}", exception(&error)));

@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use lab_common::{id::Uuid, printable::printable};
+use lab_common::{id::Uuid, printable::printable, sorted::SortedMap};
 use lab_protocol::wire::{
-    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
+    describe_configs::DescribeConfigsResourceResult,
     describe_topic_partitions::{
         Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponsePartition as Partition,
         DescribeTopicPartitionsResponseTopic as Topic, TopicRequest,
@@ -45,17 +45,6 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
     if names.is_empty() {
         return Ok(());
     }
-    let topics = match details(&names, limit, cluster) {
-        Err(Stop::Failed(error)) if error.code == ErrorCode::UnsupportedVersion => from_metadata(&names, cluster)?,
-        topics => topics?,
-    };
-    let resource = |name: &String| DescribeConfigsResource {
-        resource_type: TOPIC,
-        resource_name: name.clone(),
-        configuration_keys: None,
-    };
-    let request = DescribeConfigsRequest { resources: names.iter().map(resource).collect(), ..Default::default() };
-    let configs = cluster.request("describeConfigs", Destination::Any, &request, |_| 0)?;
     let live: Vec<i32> = cluster.metadata("listNodes", Some(&[]))?.brokers.iter().map(|b| b.node_id).collect();
     let moving = cluster.request(
         "listPartitionReassignments",
@@ -63,16 +52,25 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
         &ListPartitionReassignmentsRequest::default(),
         |a| a.error_code,
     )?;
-    for topic in &topics {
-        let name = topic.name.as_deref().unwrap_or_default();
-        check(topic.error_code, None)?;
-        let configs = configs.results.iter().find(|r| r.resource_name == name);
-        configs.map_or(Ok(()), |r| check(r.error_code, r.error_message.as_deref()))?;
-        let configs = configs.map_or(&[][..], |r| &r.configs);
-        let moving = moving.topics.iter().find(|t| t.name == name).map_or(&[][..], |t| &t.partitions);
-        TopicDescription { flags, name, topic, configs, moving, live: &live }.print(out)?;
-    }
-    Ok(())
+    let by_index = |all: Vec<Moving>| all.into_iter().map(|it| (it.partition_index, it)).collect::<SortedMap<_, _>>();
+    let moving: SortedMap<_, _> = moving.topics.into_iter().map(|it| (it.name, by_index(it.partitions))).collect();
+
+    let described = cluster.each_batch(&names, move |names, flags, cluster, out| {
+        let topics = match details(names, limit, cluster) {
+            Err(Stop::Failed(error)) if error.code == ErrorCode::UnsupportedVersion => from_metadata(names, cluster)?,
+            topics => topics?,
+        };
+        let configs = admin::describe_configs_of(cluster, TOPIC, &admin::strs(names), false)?;
+        let mut configs: SortedMap<&str, _> = admin::strs(names).into_iter().zip(configs).collect();
+        for topic in &topics {
+            let name = topic.name.as_deref().unwrap_or_default();
+            check(topic.error_code, None)?;
+            let configs = &configs.remove(name).transpose()?.unwrap_or_default();
+            TopicDescription { flags, name, topic, configs, moving: moving.get(name), live: &live }.print(out)?;
+        }
+        Ok(())
+    });
+    described.map(drop)
 }
 
 fn by_id(id: &str, flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<Vec<String>, Stop> {
@@ -109,8 +107,7 @@ fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<
         let partitions = t.partitions.into_iter().map(partition).collect();
         Topic { error_code: t.error_code, name: t.name, topic_id: t.topic_id, partitions, ..Default::default() }
     };
-    let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    Ok(admin::describe_topics(cluster, Some(&names))?.into_iter().map(topic).collect())
+    Ok(admin::describe_topics(cluster, Some(&admin::strs(names)))?.into_iter().map(topic).collect())
 }
 
 /// Returns the descriptions of the topics in `names`, using DescribeTopicPartitions (KIP-966). Each response holds at
@@ -140,7 +137,7 @@ struct TopicDescription<'a> {
     name: &'a str,
     topic: &'a Topic,
     configs: &'a [DescribeConfigsResourceResult],
-    moving: &'a [Moving],
+    moving: Option<&'a SortedMap<i32, Moving>>,
     live: &'a [i32],
 }
 
@@ -170,7 +167,7 @@ impl TopicDescription<'_> {
     }
 
     fn moves(&self, partition: &Partition) -> Option<&Moving> {
-        self.moving.iter().find(|moving| moving.partition_index == partition.partition_index)
+        self.moving?.get(&partition.partition_index)
     }
 
     /// Returns the replication factor, excluding replicas that a reassignment is adding.

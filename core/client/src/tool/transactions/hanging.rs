@@ -11,7 +11,7 @@ use lab_protocol::wire::{
     describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest,
 };
 
-use super::{broker_id, describe_transaction, list_transactions, partitions, print, producers, row, with_context};
+use super::{broker_id, describe_transaction, list_transactions, partitions, print, producers_of, row, with_context};
 use crate::tool::{
     admin::Transport,
     cluster::{Cluster, Stop, ToolError, failed},
@@ -37,10 +37,12 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     }
     let broker = broker_id(flags)?;
     let longest_ms = flags.number("max-transaction-timeout")?.unwrap_or(MAX_TIMEOUT_MINUTES).saturating_mul(MINUTE_MS);
-    let now_ms = cluster.ctx.now.wall_ms;
+    let now_ms = cluster.memory.start_wall_ms;
     let mut old: Vec<Open> = Vec::new();
-    for partition in partitions_to_search(flags, broker, cluster)? {
-        let producers = with_context(producers(&partition, broker, cluster), "Failed to describe producers")?;
+    let partitions = partitions_to_search(flags, broker, cluster)?;
+    for (partition, producers) in
+        with_context(producers_of(&partitions, broker, cluster), "Failed to describe producers")?
+    {
         let is_old = |producer: &ProducerState| {
             producer.current_txn_start_offset >= 0 && now_ms.saturating_sub(producer.last_timestamp) > longest_ms
         };
@@ -111,9 +113,8 @@ fn pending_markers(
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<SortedMap<i64, BTreeSet<TopicPartition>>, Stop> {
     let ids: SortedSet<i64> = open.iter().map(|(_, producer)| producer.producer_id).collect();
-    let mut expected = SortedMap::new();
     if ids.is_empty() {
-        return Ok(expected);
+        return Ok(SortedMap::new());
     }
     let request = ListTransactionsRequest {
         state_filters: Vec::new(),
@@ -121,15 +122,14 @@ fn pending_markers(
         duration_filter: -1,
         transactional_id_pattern: None,
     };
-    for (_, listed) in with_context(list_transactions(&request, cluster), "Failed to list transactions")? {
+    let listed = with_context(list_transactions(&request, cluster), "Failed to list transactions")?;
+    let expected = cluster.each(listed, |(_, listed), _, cluster, _| {
         match describe_transaction(&listed.transactional_id, cluster) {
-            Ok((_, state)) => {
-                expected.insert(listed.producer_id, partitions(&state).collect());
-            }
+            Ok((_, state)) => Ok(Some((listed.producer_id, partitions(&state).collect()))),
             // The transactional ID expired after it was listed.
-            Err(Stop::Failed(error)) if error.code == ErrorCode::TransactionalIdNotFound => {}
-            Err(why) => return Err(why),
+            Err(Stop::Failed(error)) if error.code == ErrorCode::TransactionalIdNotFound => Ok(None),
+            Err(why) => Err(why),
         }
-    }
-    Ok(expected)
+    })?;
+    Ok(expected.into_iter().flatten().collect())
 }
