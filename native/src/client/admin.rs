@@ -17,19 +17,16 @@ use std::{
 use bytes::Bytes;
 use lab_client::tool::admin::{self, Destination, OFFSETS_BY_NAME, Transport};
 use lab_common::id::Endpoint;
-use lab_protocol::{
-    security::SecurityProtocol,
-    wire::{
-        api::{ApiKey, Request},
-        api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
-        create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
-        create_topics::{CreatableTopic, CreatableTopicConfig, CreatableTopicResult, CreateTopicsRequest},
-        describe_quorum::DescribeQuorumRequest,
-        error::ErrorCode,
-        frame,
-        metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker},
-        offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchResponseGroup},
-    },
+use lab_protocol::wire::{
+    api::{ApiKey, Request},
+    api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
+    create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
+    create_topics::{CreatableTopic, CreatableTopicConfig, CreatableTopicResult, CreateTopicsRequest},
+    describe_quorum::DescribeQuorumRequest,
+    error::ErrorCode,
+    frame,
+    metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker},
+    offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchResponseGroup},
 };
 use lab_runtime::{
     command::{AdminOutcome, AdminSender},
@@ -73,10 +70,7 @@ pub struct Client {
 pub(crate) fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
     let all = bootstrap.split(',').map(|text| {
         // Kafka's clients accept a listener's URL here.
-        let text = text
-            .split_once("://")
-            .filter(|(name, _)| SecurityProtocol::from_name(name.trim()).is_some())
-            .map_or(text, |(_, rest)| rest);
+        let text = text.split_once("://").map_or(text, |(_, rest)| rest);
         let endpoint = properties::address_of(text).map(properties::or_localhost);
         endpoint.ok_or_else(|| {
             Failure::usage(format!("--bootstrap {bootstrap}: expected HOST:PORT, such as 127.0.0.1:9092"))

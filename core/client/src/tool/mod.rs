@@ -460,8 +460,9 @@ impl Machine for Tool {
 }
 
 /// Returns the bootstrap servers that the command specifies, as `HOST:PORT`, or an empty list if it specifies none. As
-/// in Kafka, `--bootstrap-server` overrides the `bootstrap.servers` property. Fails if the value is blank or names a
-/// protocol other than the client's `protocol`.
+/// in Kafka, `--bootstrap-server` overrides the `bootstrap.servers` property. Fails if the value is blank or names
+/// another security protocol than the client's. Any other prefix is a listener's name, which Kafka ignores
+/// (`Utils.getHost`).
 fn addresses(flags: &Flags, protocol: SecurityProtocol) -> Result<Vec<&str>, Stop> {
     let Some(list) = flags.value("bootstrap-server").or_else(|| properties::get(flags, "bootstrap.servers")) else {
         return Ok(Vec::new());
@@ -470,7 +471,9 @@ fn addresses(flags: &Flags, protocol: SecurityProtocol) -> Result<Vec<&str>, Sto
     for address in list.split(',').map(str::trim).filter(|address| !address.is_empty()) {
         all.push(match address.split_once("://") {
             None => address,
-            Some((prefix, address)) if prefix.eq_ignore_ascii_case(protocol.name()) => address,
+            Some((prefix, address)) if SecurityProtocol::from_name(prefix).is_none_or(|named| named == protocol) => {
+                address
+            }
             Some(_) => {
                 return failed(format!(
                     "Cannot connect to {address}: security.protocol is {}. Set it with --command-config",

@@ -15,7 +15,7 @@ use super::{
     Run, Spec,
     admin::{self, AdminError, Transport},
     changes::{Changed, change_all, delete_topics, named},
-    cluster::{Cluster, Stop, failed},
+    cluster::{Cluster, Stop, failed, misused},
     flags::Flags,
     pattern::topic_filter,
     streams::Out,
@@ -39,6 +39,13 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         flags.require("topic")?;
     }
     if action == "alter" {
+        // `TopicCommandOptions.checkRequiredArgs` checks this first, because older tutorials use it (KAFKA-8406).
+        if flags.has("config") {
+            return misused(
+                "Option combination \"[[bootstrap-server], [config]]\" can't be used with option \"[alter]\" (To alter \
+                 topic configurations, the kafka-configs tool can be used.)",
+            );
+        }
         flags.require("partitions")?;
     }
     let used = match action {

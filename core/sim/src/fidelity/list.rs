@@ -340,7 +340,7 @@ pub(crate) const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Clients,
-        "Twenty-one of Kafka's command-line tools are implemented. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
+        "Twenty-one of Kafka's command-line tools are implemented. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files.",
     ),
     choice(
         Area::Clients,
