@@ -166,6 +166,9 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
     for controller in &non_voters {
         controller.to_string().lines().for_each(print::line);
     }
+    for error in &status.storage_errors {
+        println!("storage error on {error}");
+    }
     for dir in &status.offline_dirs {
         println!("offline log directory: {dir}");
     }

@@ -95,6 +95,7 @@ fn a_full_disk_moves_leadership_and_fails_the_health_check() {
     assert_eq!(health(metrics), (503, "unhealthy: the disk is full\n".into()));
     let unhealthy = (503, "node 1 is unhealthy: the disk is full\n".into());
     until("the cluster to name node 1", || (health(cluster.http_port()) == unhealthy).then_some(()));
+    assert!(cluster.control(&["status"]).contains("storage error on node 1: the disk is full"));
     warning(|| cluster.log(1), &["broker 1 cannot write: the disk is full"]);
 
     fs::remove_file(&ballast).unwrap();

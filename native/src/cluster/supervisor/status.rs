@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use lab_common::id::NodeId;
-use lab_runtime::view::{ClusterView, NodeState, UnservedView};
+use lab_runtime::view::{ClusterView, NodeState, ProcessState, UnservedView};
 use serde::{Deserialize, Serialize};
 
 use crate::base::failure::{Failure, Outcome};
@@ -36,6 +36,9 @@ pub struct Status {
     /// One description for each log directory that a running broker has taken offline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub offline_dirs: Vec<String>,
+    /// One description for each running node that cannot write, such as `node 1: the disk is full`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub storage_errors: Vec<String>,
     /// The number of records that the topics lack, because they are set aside or lost before later ones.
     #[serde(default)]
     pub unserved_records: u64,
@@ -99,6 +102,11 @@ pub(crate) fn of(view: &ClusterView) -> Status {
             dirs.filter(|dir| dir.is_offline)
                 .map(|dir| format!("{} of broker {}, with {} replicas", dir.path, node.id, dir.offline.len())),
         );
+        let of_broker = node.broker.as_ref().and_then(|broker| broker.storage_error.as_ref());
+        let error = of_broker.or_else(|| node.controller.as_ref()?.storage_error.as_ref());
+        if let Some(error) = error.filter(|_| node.process != ProcessState::Down) {
+            status.storage_errors.push(format!("node {}: {error}", node.id));
+        }
         status.nodes.push(NodeStatus {
             id: node.id,
             pid: node.pid,
