@@ -19,6 +19,7 @@ mod group_client;
 mod lag_status;
 mod limits;
 mod many;
+mod pasted;
 mod sasl;
 mod scenario_order;
 mod survival;

@@ -219,6 +219,12 @@ pub fn tool_of(line: &str) -> Option<&'static str> {
     Some(find(input::split(input::parts(line).0).first()?)?.name)
 }
 
+/// Returns the words of the command in `line`, and the lines of its standard input.
+pub fn words_and_input(line: &str) -> (Vec<String>, Vec<String>) {
+    let (command, lines) = input::parts(line);
+    (input::split(command), lines)
+}
+
 fn find(word: &str) -> Option<&'static Spec> {
     let name = word.rsplit('/').next().unwrap_or(word);
     let name = name.strip_suffix(".sh").unwrap_or(name);
@@ -286,9 +292,9 @@ impl Tool {
     }
 
     fn start_in_console(config: ToolConfig, is_live: bool, ctx: &mut Ctx<'_>) -> Self {
-        let (command, lines) = input::parts(&config.line);
+        let (words, lines) = words_and_input(&config.line);
         let console = Console { config: &config, is_live };
-        let mut tool = Self::launch(&input::split(command), config.client.clone(), &console, Some(String::new()), ctx);
+        let mut tool = Self::launch(&words, config.client.clone(), &console, Some(String::new()), ctx);
         for line in lines {
             tool.handle(ctx, Input::Command(Command::Type(line)));
         }

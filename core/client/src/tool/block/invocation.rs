@@ -1,6 +1,6 @@
 //! Writes a tool's command as the one line that the console stores, with its input and its JSON file in it.
 
-use super::{Shell, statement::Word};
+use super::{Shell, word::Word};
 use crate::tool::flags::JSON_FILES;
 
 /// The address that always means the console's own cluster.
@@ -21,7 +21,7 @@ pub(super) fn line(
         let (flag, attached) =
             word.text.split_once('=').map_or((&*word.text, None), |(flag, value)| (flag, Some(value)));
         let mut value = || {
-            let attached = attached.map(|text| Word { text: text.into(), ..word.clone() });
+            let attached = attached.map(|text| word.part(text));
             attached.or_else(|| arguments.next().cloned()).ok_or_else(|| format!("Give {flag} its value."))
         };
         let mut replace = |current: &str| {
@@ -44,7 +44,7 @@ pub(super) fn line(
             // KIP-629
             "whitelist" => words.extend([replace("--include"), value()?.whole()?.into()]),
             name if JSON_FILES.contains(&name) => {
-                words.extend([flag.into(), json(shell, value()?.whole()?, &mut input)?])
+                words.extend([flag.into(), json(shell, value()?.path()?, &mut input)?.replace('\n', " ")])
             }
             _ => words.push(word.whole()?.into()),
         }
@@ -55,10 +55,15 @@ pub(super) fn line(
     }
 
     // `input::parts` reads this form, and stored sessions depend on its rules.
-    let command = Vec::from_iter(words.iter().map(|word| quoted(&word.replace('\n', " ")))).join(" ");
+    let command = Vec::from_iter(words.iter().map(|word| quoted(word))).join(" ");
     match input {
         _ if command.contains(" <<< ") => Err("This console cannot pass <<< within an argument. Leave it out.".into()),
+        _ if command.contains(['\n', '\r']) => Err("This console cannot pass a line break within an argument. Leave it out.".into()),
         None => Ok(command),
+        // The console would take some of them for keys, such as Ctrl+C.
+        Some(text) if text.contains(|it: char| it.is_ascii_control() && it != '\n' && it != '\t') => {
+            Err("This console cannot pass control characters as input. Use only tabs and line breaks.".into())
+        }
         Some(text) if text.is_empty() => Err("The input is empty. Give the tool at least one line.".into()),
         Some(text) if text.contains("\\n") => {
             Err("This console cannot pass \\n as two characters. Use echo -e for several lines, or type the record into the running producer.".into())

@@ -1,30 +1,31 @@
 //! Reads a block of commands as tutorials write them, and turns each into a line for a tool or into one sentence.
 //!
 //! This is no shell. It knows prompts, continuations, quotes, plain variables, and text from `echo`, `printf`, `seq`, `cat`
-//! or a here-document, which can be a tool's input or one of its JSON files. It runs nothing itself.
+//! or a here-document, which can be a tool's input or one of its JSON files. It runs nothing itself. Where Bash
+//! would do something else, the block stops, and `core/tests/engine/pasted.rs` compares the two on generated blocks.
 
 mod invocation;
+mod pipeline;
 mod programs;
 mod statement;
 #[cfg(test)]
 mod tests;
 mod text;
 mod transcript;
+mod word;
 
 use std::collections::BTreeMap;
 
 pub use self::programs::unknown;
 use self::{
-    programs::Program,
-    statement::{Source, Stage, Statement, Then, Unfinished, Word},
+    statement::{Dialect, Source, Stage, Statement, Then, Unfinished},
     transcript::Transcript,
+    word::{Scope, Variable, Variables, Word},
 };
 
 /// The longest block, and the most that its files or its variables hold together.
 const MAX_BYTES: usize = 64 << 10;
 const MAX_LINES: usize = 1000;
-/// The most levels of `bash -c`.
-const MAX_DEPTH: usize = 2;
 
 const UNFINISHED: &str =
     "This command is incomplete: it ends in a continuation, or a quote or here-document is not closed.";
@@ -38,7 +39,7 @@ pub struct Shell {
     pub is_real: bool,
     /// The `HOST:PORT` addresses of the cluster's own nodes.
     pub addresses: Vec<String>,
-    variables: BTreeMap<String, String>,
+    variables: Variables,
     /// The contents of files, by their names without a directory.
     files: BTreeMap<String, String>,
 }
@@ -62,6 +63,8 @@ pub enum Step {
     Skip(String),
     /// The command cannot run, and ends the block. The text says what to do instead.
     Stop(String),
+    /// The block ends with this text if the previous tool has failed, as after `&&`.
+    StopOnFailure(String),
 }
 
 /// Whether more lines must follow `text`, as after a `\`.
@@ -81,20 +84,8 @@ impl Shell {
         }
 
         let text = transcript::normalized(text);
-        let mut block = Block { shell: self, lines: Transcript::new(&text), commands: Vec::new(), notes: Vec::new() };
-        while let Some(line) = block.lines.next_command() {
-            if let Some(Step::Stop(why)) = block.commands.last_mut().map(|last| &mut last.step) {
-                *why = format!("{why} {REST_NOT_RUN}");
-                break;
-            }
-
-            if programs::is_for_shell(line) {
-                block.read_line(line.into(), None, 0);
-            } else {
-                let text = block.lines.written(line, block.lines.position());
-                block.commands.push(Command::new(&text, Step::Other(line.into())));
-            }
-        }
+        let mut block = Block::new(self, Transcript::new(&text), transcript::dialect(&text));
+        block.read_lines();
 
         let remark = block.lines.remark(block.commands.is_empty()).filter(|_| !block.has_stopped());
         block.commands.extend(remark.map(|remark| Command::new("", Step::Skip(remark))));
@@ -107,45 +98,58 @@ impl Shell {
         self.files.get(name).map(String::as_str).ok_or_else(missing)
     }
 
-    fn write(&mut self, path: &str, text: &str, appends: bool) -> Result<Step, String> {
+    /// Writes a file, and returns the sentence that says so.
+    fn write(&mut self, path: &str, text: &str, appends: bool) -> Result<String, String> {
         let name = programs::file_name(path);
         let earlier = if appends { self.file(name).unwrap_or_default() } else { "" };
         let text = format!("{earlier}{text}");
 
-        store(&mut self.files, name, text)?;
-        Ok(Step::Skip(format!("Wrote {name}. A command here can use it as a JSON file or as input.")))
+        check_size(self.files.iter().map(|(name, text)| (name, text.len())), name, text.len())?;
+        self.files.insert(name.into(), text);
+        Ok(format!("Wrote {name}. A command here can use it as a JSON file or as input."))
     }
 
-    fn assign(&mut self, assignments: &[Word]) -> Result<Step, String> {
+    fn assign(&mut self, words: &[Word], scope: Scope) -> Result<Step, String> {
+        // The command prompt takes the rest of the line as the value.
+        let joined = words.split_first().filter(|_| scope == Scope::Windows).map(|(first, rest)| first.joined(rest));
         let mut names = Vec::new();
-        for word in assignments {
-            let Some((name, value)) = programs::assignment(&word.text) else { continue };
-            self.variables.remove(name);
+        let mut unset = None;
+        for word in joined.as_ref().map_or(words, std::slice::from_ref) {
+            let Some((name, value)) = programs::assignment(&word.text) else {
+                if programs::assignment(&format!("{}=", word.text)).is_none() {
+                    return Err(format!("{:.80} is not the name of a variable. Put the value in quotes.", word.text));
+                }
+                self.variables.entry(word.text.clone()).and_modify(|variable| variable.scope = scope);
+                continue;
+            };
             match &word.gap {
-                Some(gap) if gap.contains("kafka-storage") => return Ok(Step::Skip(programs::RUNNING.into())),
-                Some(gap) => return Ok(Step::Skip(format!("{name} stays unset, because this console lacks {gap}."))),
-                None => store(&mut self.variables, name, value.into())?,
+                _ if name == "IFS" => return Err("This console splits words only at spaces. Leave out IFS.".into()),
+                Some(gap) if gap.contains("kafka-storage") => unset = Some(programs::RUNNING.into()),
+                Some(gap) => unset = Some(format!("{name} stays unset, because this console lacks {gap:.80}.")),
+                None => names.push(name),
             }
-            names.push(name);
+
+            let value = word.gap.is_none().then(|| word.whole().map(|_| value.to_owned())).transpose()?;
+            let size = |value: &Option<String>| value.as_ref().map_or(0, String::len);
+            check_size(self.variables.iter().map(|(name, it)| (name, size(&it.value))), name, size(&value))?;
+            let is_exported = self.variables.get(name).is_some_and(|variable| variable.scope == Scope::Exported);
+            let scope = if is_exported && scope == Scope::Shell { Scope::Exported } else { scope };
+            self.variables.insert(name.into(), Variable { value, scope });
         }
-        Ok(Step::Skip(if names.is_empty() {
-            programs::NOT_NEEDED.into()
-        } else {
-            format!("Set {}.", names.join(", "))
-        }))
+        let set = if names.is_empty() { programs::NOT_NEEDED.into() } else { format!("Set {}.", names.join(", ")) };
+        Ok(Step::Skip(unset.unwrap_or(set)))
     }
 }
 
-fn store(all: &mut BTreeMap<String, String>, name: &str, text: String) -> Result<(), String> {
-    let others: usize =
-        all.iter().filter(|(other, _)| *other != name).map(|(name, text)| name.len() + text.len()).sum();
-    if others + name.len() + text.len() > MAX_BYTES {
+/// Fails if `all`, given as names and sizes, would exceed the limit once `name` has `size` bytes.
+fn check_size<'a>(all: impl Iterator<Item = (&'a String, usize)>, name: &str, size: usize) -> Result<(), String> {
+    let others: usize = all.filter(|(other, _)| *other != name).map(|(name, size)| name.len() + size).sum();
+    if others + name.len() + size > MAX_BYTES {
         return Err(format!(
             "This console keeps at most {} KiB of files or variables. Use a shorter text.",
             MAX_BYTES >> 10
         ));
     }
-    all.insert(name.into(), text);
     Ok(())
 }
 
@@ -155,48 +159,115 @@ impl Command {
     }
 }
 
-/// A block while it is being read.
+/// A block, or the script of another shell in it, while it is being read.
 struct Block<'a> {
     shell: &'a mut Shell,
     lines: Transcript<'a>,
+    dialect: Dialect,
+    /// The number of enclosing scripts.
+    depth: usize,
+    /// The part of a script's standard input that none of its commands has read.
+    script_input: Option<String>,
+    /// Whether the current statement is the last of its line, so that a producer's records may follow it.
+    ends_line: bool,
+    /// Whether `set -e` is in effect.
+    exits_on_error: bool,
     commands: Vec<Command>,
     /// The notes on the command that is being read.
     notes: Vec<String>,
 }
 
-impl Block<'_> {
+impl<'a> Block<'a> {
+    fn new(shell: &'a mut Shell, lines: Transcript<'a>, dialect: Dialect) -> Self {
+        Self {
+            shell,
+            lines,
+            dialect,
+            depth: 0,
+            script_input: None,
+            ends_line: false,
+            exits_on_error: false,
+            commands: Vec::new(),
+            notes: Vec::new(),
+        }
+    }
+
     fn has_stopped(&self) -> bool {
         self.commands.last().is_some_and(|last| matches!(last.step, Step::Stop(_)))
     }
 
-    /// Reads the statements of `line`, and the lines that continue them. `depth` counts the enclosing `bash -c`.
-    fn read_line(&mut self, mut line: String, mut input: Option<String>, depth: usize) {
-        while !line.trim().is_empty() && !self.has_stopped() {
-            let Ok(Statement { mut stages, then, length }) = self.complete(&mut line, depth) else {
-                return self.commands.push(Command::new(&line, Step::Stop(UNFINISHED.into())));
-            };
-            let rest = line.split_off(length);
-            let start = self.lines.position();
+    fn read_lines(&mut self) {
+        while let Some(line) = self.lines.next_command() {
+            if let Some(Step::Stop(why)) = self.commands.last_mut().map(|last| &mut last.step) {
+                if !why.ends_with(REST_NOT_RUN) {
+                    *why = format!("{why} {REST_NOT_RUN}");
+                }
+                break;
+            }
 
-            let step = self.read_here_documents(&mut stages).and_then(|()| self.pipeline(stages, input.take(), depth));
-            let step = step
-                .and_then(|step| self.check_condition(step, then, &rest))
-                .unwrap_or_else(|why| Some(Step::Stop(why)));
-            let text = self.lines.written(line.trim().trim_end_matches([';', '&', '|', ' ']), start);
-            let notes = std::mem::take(&mut self.notes);
-            self.commands.extend(step.map(|step| Command { text, notes, step }));
-
-            line = if then == Then::IfFailed { String::new() } else { rest };
+            if self.depth > 0 || programs::is_for_shell(line) {
+                self.read_line(line.into());
+            } else {
+                let text = self.lines.written(line.trim(), self.lines.position());
+                self.commands.push(Command::new(&text, Step::Other(line.trim().into())));
+            }
         }
     }
 
+    /// Reads the statements of `line`, and the lines that continue them.
+    fn read_line(&mut self, mut line: String) {
+        // What precedes `||` counts as having succeeded, so the statement after it does not run.
+        let mut is_alternative = false;
+        while !line.trim().is_empty() && !self.has_stopped() {
+            let Ok(mut statement) = self.complete(&mut line) else {
+                return self.commands.push(Command::new(&line, Step::Stop(UNFINISHED.into())));
+            };
+            let rest = line.split_off(statement.length);
+            let start = self.lines.position();
+
+            let count = self.commands.len();
+            let step = self.run(&mut statement, is_alternative, &rest).unwrap_or_else(|why| Some(Step::Stop(why)));
+            let text = self.lines.written(line.trim().trim_end_matches([';', '&', '|', ' ']), start);
+            let notes = std::mem::take(&mut self.notes);
+            self.commands.extend(step.map(|step| Command { text, notes, step }));
+            let needs_success =
+                statement.then == Then::IfSucceeded || statement.then == Then::Always && self.exits_on_error;
+            if needs_success && self.commands[count..].last().is_some_and(|last| matches!(last.step, Step::Tool(_))) {
+                self.commands
+                    .push(Command::new("", Step::StopOnFailure("The tool failed, so the block ends here.".into())));
+            }
+
+            is_alternative = statement.then == Then::IfFailed;
+            line = rest;
+        }
+    }
+
+    /// Returns the step of `statement`, if it has one of its own. `rest` follows it on its line.
+    fn run(&mut self, statement: &mut Statement, is_alternative: bool, rest: &str) -> Result<Option<Step>, String> {
+        if let Some(why) = statement.rejection {
+            return Err(why.into());
+        }
+        self.read_here_documents(&mut statement.stages)?;
+        if is_alternative {
+            return Ok(None);
+        }
+
+        let count = self.commands.len();
+        self.ends_line = rest.is_empty();
+        let step = self.pipeline(&statement.stages)?;
+        let mut steps = self.commands[count..].iter().map(|command| &command.step).chain(&step);
+        if steps.any(|step| matches!(step, Step::Tool(_))) {
+            self.check_condition(statement.then, rest).inspect_err(|_| self.commands.truncate(count))?;
+        }
+        Ok(step)
+    }
+
     /// Appends lines to `line` until its first statement is whole.
-    fn complete(&mut self, line: &mut String, depth: usize) -> Result<Statement, Unfinished> {
+    fn complete(&mut self, line: &mut String) -> Result<Statement, Unfinished> {
         loop {
-            let read = statement::read(line, &self.shell.variables);
+            let read = statement::read(line, self.shell, self.dialect);
             let next = match &read {
-                _ if depth > 0 => None,
-                Ok(statement) if statement.length < line.len() => None,
+                Ok(statement) if statement.length < line.len() || statement.has_here_document => None,
                 // A page that wraps a long command often leaves out the backslash.
                 Ok(_) => self.lines.next_options(),
                 Err(Unfinished) => self.lines.next_continuation(),
@@ -209,82 +280,35 @@ impl Block<'_> {
 
     fn read_here_documents(&mut self, stages: &mut [Stage]) -> Result<(), String> {
         for source in stages.iter_mut().filter_map(|stage| stage.source.as_mut()) {
-            let Source::HereDocument(end) = source else { continue };
-            let text = self.lines.here_document(&end.text).ok_or(UNFINISHED)?;
-            *source = Source::Text(if end.is_quoted { text } else { statement::expand(&text, &self.shell.variables) });
+            let Source::HereDocument { end, strips_tabs } = source else { continue };
+            let text = self.lines.here_document(&end.text, *strips_tabs).ok_or(UNFINISHED)?;
+            let mut word = Word::default();
+            if end.is_quoted {
+                word.push_quoted(&text);
+            } else if text.ends_with("\\\n") || *strips_tabs && text.contains("\\\n") {
+                // Bash joins continued lines before it removes tabs or looks for the delimiter.
+                return Err(format!("Remove the backslash at the end of a line, or write <<'{:.80}'.", end.text));
+            } else {
+                word = statement::expand(&text, self.shell);
+            }
+            *source = Source::Text(word);
         }
         Ok(())
     }
 
-    /// Rejects what depends on a tool's exit status, which the console does not learn.
-    fn check_condition(&self, step: Option<Step>, then: Then, rest: &str) -> Result<Option<Step>, String> {
+    /// Rejects what depends on a tool's exit status, unless [`Step::StopOnFailure`] expresses it. The console learns
+    /// that status only in a simulation.
+    fn check_condition(&self, then: Then, rest: &str) -> Result<(), String> {
         let is_conditional = match then {
-            Then::Always => false,
-            // In a simulation, a command that should not have run can be rewound.
+            Then::Always => self.exits_on_error && self.shell.is_real,
             Then::IfSucceeded => self.shell.is_real,
-            Then::IfFailed => rest.trim() != "true",
+            Then::IfFailed => rest.split([';', '&', '#']).next().map(str::trim) != Some("true"),
         };
-        if is_conditional && matches!(step, Some(Step::Tool(_)) | None) {
+        if is_conditional {
             return Err(
-                "This console cannot run one command depending on another: put each on a line of its own.".into()
+                "This console cannot run one command depending on another: put each on a line of its own, without set -e.".into()
             );
         }
-        Ok(step)
-    }
-
-    /// Returns what a pipeline comes to, or `None` if it was a script whose commands have been added.
-    fn pipeline(
-        &mut self,
-        stages: Vec<Stage>,
-        mut piped: Option<String>,
-        depth: usize,
-    ) -> Result<Option<Step>, String> {
-        let count = stages.len();
-        for (index, stage) in stages.into_iter().enumerate() {
-            let input = match stage.source {
-                Some(Source::File(path)) => Some(self.shell.file(&path.text).map(String::from)),
-                Some(Source::Text(text)) => Some(Ok(text)),
-                _ => piped.take().map(Ok),
-            };
-            let is_shown = index + 1 == count && stage.target.is_none();
-
-            match programs::identify(&stage.words) {
-                Program::Explained(step) => return Ok(Some(step)),
-                Program::Assignments(words) => return self.shell.assign(words).map(Some),
-                Program::Tool(..) | Program::Script(_) if !is_shown => {
-                    return Err("This console cannot pipe or save a tool's output: leave out the part from | or >, and narrow it with options such as --topic.".into());
-                }
-                Program::Tool(name, arguments) => {
-                    let input = input.transpose()?.or_else(|| self.lines.typed_records(name));
-                    return invocation::line(self.shell, name, arguments, input, &mut self.notes)
-                        .map(|it| Some(Step::Tool(it)));
-                }
-                Program::Script(_) if depth == MAX_DEPTH => {
-                    return Err("Leave out bash -c, and enter its commands.".into());
-                }
-                Program::Script(script) => {
-                    self.read_line(script.text.trim().into(), input.transpose()?, depth + 1);
-                    return Ok(None);
-                }
-                Program::Text("cat", [path]) if is_shown && self.shell.file(&path.text).is_err() => {
-                    // A transcript shows a file by printing it.
-                    let shown =
-                        self.lines.output().ok_or_else(|| self.shell.file(&path.text).err().unwrap_or_default())?;
-                    return self.shell.write(&path.text, &shown, false).map(Some);
-                }
-                Program::Text("echo", words) if is_shown && words.iter().any(|word| word.gap.is_some()) => {
-                    return Ok(Some(Step::Skip(programs::NOT_NEEDED.into())));
-                }
-                Program::Text(name, arguments) => {
-                    let text = text::print(self.shell, name, arguments, input.transpose()?)?;
-                    let target = stage.target.or_else(|| text::tee_target(name, arguments));
-                    if let Some((path, appends)) = target {
-                        return self.shell.write(&path.text, &text, appends).map(Some);
-                    }
-                    piped = Some(text);
-                }
-            }
-        }
-        Ok(piped.map(|text| Step::Skip(text.trim_end().into())))
+        Ok(())
     }
 }

@@ -1,11 +1,14 @@
 //! The programs that tutorials run, and what the console does with each.
 
-use super::{Step, statement::Word};
-use crate::tool::find;
+use super::{
+    Step,
+    word::{Scope, Word},
+};
+use crate::tool::{find, is_storage_tool};
 
 pub(super) const RUNNING: &str = "Skipped: the cluster on this page is running already.";
 pub(super) const NOT_NEEDED: &str = "Skipped: this console needs no directories, files or environment.";
-const NO_LOGIN: &str = "Skipped: Kafka's tools run right here, without another shell.";
+pub(super) const NO_LOGIN: &str = "Skipped: Kafka's tools run right here, without another shell.";
 const USE_STOP: &str = "To stop a broker here, enter stop 1, or kill 1 for a crash.";
 
 /// The programs that have nothing to do here, by the sentence that says so.
@@ -50,9 +53,11 @@ const OTHERS: &str = "export set sleep curl";
 pub(super) enum Program<'a> {
     Tool(&'static str, &'a [Word]),
     Text(&'a str, &'a [Word]),
-    /// The script of `bash -c`.
-    Script(&'a Word),
-    Assignments(&'a [Word]),
+    /// Another shell, with the script of `-c` if it has one.
+    Script(Option<&'a Word>),
+    Assignments(&'a [Word], Scope),
+    /// `set` with the options of a shell.
+    Options(&'a [Word]),
     Explained(Step),
 }
 
@@ -83,9 +88,27 @@ pub(super) fn names_kafka_program(line: &str) -> bool {
     line.split_whitespace().any(|word| is_kafka_program(program_name(word)))
 }
 
+/// Whether a word of `text` is one of the tools that the console runs.
+pub(super) fn names_tool(text: &str) -> bool {
+    text.split_whitespace().map(program_name).any(|name| find(name).is_some() && !is_storage_tool(name))
+}
+
+pub(super) fn is_shell(word: &Word) -> bool {
+    is_in(SHELLS, program_name(&word.text))
+}
+
+/// Whether the program of `line` comes from a variable, as in `$TOPICS --list`.
+pub(super) fn begins_with_variable(line: &str) -> bool {
+    let name = line.trim_start().trim_start_matches('"').strip_prefix(['$', '%']);
+    name.is_some_and(|name| name.trim_start_matches('{').starts_with(|it: char| it.is_ascii_alphabetic()))
+}
+
 /// Splits `NAME=VALUE`.
 pub(super) fn assignment(word: &str) -> Option<(&str, &str)> {
-    let is_name = |name: &str| !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+    let is_name = |name: &str| {
+        name.starts_with(|it: char| !it.is_ascii_digit())
+            && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+    };
     word.split_once('=').filter(|(name, _)| is_name(name))
 }
 
@@ -95,7 +118,10 @@ pub(super) fn is_for_shell(line: &str) -> bool {
     let name = program_name(first);
     let lists =
         SKIPPED.iter().chain(&REJECTED).map(|(_, list)| *list).chain([TEXT, PREFIXES, SHELLS, CONTAINERS, OTHERS]);
-    assignment(first).is_some() || find(name).is_some() || lists.into_iter().any(|list| is_in(list, name))
+    assignment(first).is_some()
+        || begins_with_variable(line)
+        || find(name).is_some()
+        || lists.into_iter().any(|list| is_in(list, name))
 }
 
 pub(super) fn identify(mut words: &[Word]) -> Program<'_> {
@@ -110,8 +136,13 @@ pub(super) fn identify(mut words: &[Word]) -> Program<'_> {
 
         words = match name {
             _ if assignment(&words[0].text).is_some() => arguments,
-            "export" | "set" => return Program::Assignments(arguments),
-            "sleep" => return Program::Explained(Step::Other(format!("wait {}s", first.trim_end_matches('s')))),
+            "export" if !first.starts_with('-') => return Program::Assignments(arguments, Scope::Exported),
+            "set" if !first.starts_with(['-', '+']) => return Program::Assignments(arguments, Scope::Windows),
+            "set" => return Program::Options(arguments),
+            "sleep" if arguments.len() == 1 && first.trim_end_matches('s').parse::<f32>().is_ok() => {
+                return Program::Explained(Step::Other(format!("wait {}s", first.trim_end_matches('s'))));
+            }
+            "sleep" => return stop("Give sleep a number of seconds."),
             "kafka-run-class" if first.ends_with(".GetOffsetShell") => {
                 return Program::Tool("kafka-get-offsets", &arguments[1..]);
             }
@@ -122,19 +153,23 @@ pub(super) fn identify(mut words: &[Word]) -> Program<'_> {
             "curl" => return stop("This console reaches no web servers. Use Kafka's tools, such as kafka-topics."),
 
             _ if is_in(TEXT, name) => return Program::Text(name, arguments),
-            _ if is_in(SHELLS, name) => match arguments {
-                [flag, script, ..] if flag.text.starts_with('-') && flag.text.ends_with('c') => {
-                    return Program::Script(script);
+            _ if is_in(SHELLS, name) => {
+                let (options, rest) =
+                    arguments.split_at(arguments.iter().take_while(|it| it.text.starts_with('-')).count());
+                let has_script = options.iter().any(|it| !it.text.starts_with("--") && it.text.contains('c'));
+                if has_script || rest.is_empty() {
+                    return Program::Script(rest.first());
                 }
-                _ if first.is_empty() || first.starts_with('-') => return skip(NO_LOGIN),
-                _ => arguments,
+                rest
+            }
+            "kafka-lab" => match arguments.iter().position(|word| is_for_shell(&word.text)) {
+                Some(at) => &arguments[at..],
+                None => return stop("Run kafka-lab in a terminal. This console has only Kafka's tools."),
             },
             _ if is_in(PREFIXES, name) => match arguments.iter().position(|word| is_for_shell(&word.text)) {
-                Some(at) => &arguments[at..],
-                None if name == "kafka-lab" => {
-                    return stop("Run kafka-lab in a terminal. This console has only Kafka's tools.");
-                }
-                None => return stop(&unknown(first)),
+                // Any other word before it is a program such as `xargs`, which would change the command.
+                Some(at) if at == 0 || first.starts_with('-') => &arguments[at..],
+                _ => return stop(&unknown(first)),
             },
             _ if is_in(CONTAINERS, name) => match inner_command(arguments).filter(|_| has("exec run")) {
                 Some(inner) => inner,
@@ -155,10 +190,15 @@ pub(super) fn identify(mut words: &[Word]) -> Program<'_> {
 
             _ if let Some(sentence) = sentence_of(&SKIPPED, name) => return skip(&sentence),
             _ if let Some(tool) = find(name) => return Program::Tool(tool.name, arguments),
+            _ if let (Some(_), Err(why)) = (&words[0].gap, words[0].whole())
+                && !words[0].text.contains('/') =>
+            {
+                return stop(&why);
+            }
             _ => return stop(&sentence_of(&REJECTED, name).unwrap_or_else(|| unknown(name))),
         };
     }
-    Program::Assignments(words)
+    Program::Assignments(words, Scope::Shell)
 }
 
 /// Returns the sentence on a program that the console does not have.

@@ -1,7 +1,7 @@
 //! Tests of the block reader, with the spellings that tutorials use.
 
 use super::*;
-use crate::tool::{Touched, input};
+use crate::tool::{Touched, words_and_input};
 
 const LIST: &str = "kafka-topics --list --bootstrap-server localhost:9092";
 
@@ -12,6 +12,7 @@ fn steps_of(shell: &mut Shell, text: &str) -> Vec<String> {
         Step::Other(line) => format!("other: {line}"),
         Step::Skip(why) => format!("skip: {why}"),
         Step::Stop(why) => format!("stop: {why}"),
+        Step::StopOnFailure(_) => "&&".into(),
     };
     shell.read(text).into_iter().map(describe).collect()
 }
@@ -23,9 +24,9 @@ fn steps(text: &str) -> Vec<String> {
 /// Returns the arguments and the input with which the last command of `text` starts its tool.
 fn invocation(text: &str) -> (Vec<String>, Vec<String>) {
     let line = steps(text).pop().unwrap();
-    let (command, mut lines) = input::parts(&line);
+    let (words, mut lines) = words_and_input(&line);
     lines.pop();
-    (input::split(command), lines)
+    (words, lines)
 }
 
 #[test]
@@ -137,6 +138,51 @@ fn files_and_variables_outlast_their_block() {
 }
 
 #[test]
+fn a_variable_holds_options_or_a_command() {
+    for text in [
+        "BS=\"--bootstrap-server localhost:9092\"\nkafka-topics.sh --list $BS",
+        "KT='docker exec kafka kafka-topics.sh'\n$KT --list --bootstrap-server localhost:9092",
+        "set BS=--bootstrap-server localhost:9092\nkafka-topics.bat --list %BS%",
+        "set KT=.\\bin\\kafka-topics.bat\n%KT% --list --bootstrap-server localhost:9092",
+    ] {
+        assert_eq!(steps(text)[1..], [LIST], "{text}");
+    }
+}
+
+#[test]
+fn no_command_merges_or_vanishes() {
+    for text in [
+        format!("docker exec broker bash -c \"\n  {LIST}\n  # Again\n  {LIST}\n\""),
+        format!("sh -c 'echo starting\n{LIST}'\n{LIST}"),
+        format!("docker exec -i broker bash <<END\n{LIST}\n{LIST}\nEND"),
+        format!("cd D:\\tools\\kafka\\\n{LIST}\n{LIST}"),
+        format!("cd a || exit; {LIST}\nbash -x {LIST}"),
+    ] {
+        let mut steps = steps(&text);
+        steps.retain(|step| !step.starts_with("skip: "));
+        assert_eq!(steps, [LIST, LIST], "{text}");
+    }
+    assert_eq!(invocation("echo kept | tee copy.txt | kafka-console-producer").1, ["kept"]);
+}
+
+#[test]
+fn escapes_give_the_records_of_a_shell() {
+    let (words, records) =
+        invocation(r"printf 'a\tb\n' | kafka-console-producer --reader-property key.separator=$'\t'");
+    assert_eq!([&words[2], &records[0]], ["key.separator=\t", "a\tb"]);
+    assert_eq!(invocation("kafka-console-producer <<-EOF\n\t{\"price\":\"\\$5\"}\n\tEOF").1, [r#"{"price":"$5"}"#]);
+    assert_eq!(invocation(r#"printf '{\"n\":1}\n' | kafka-console-producer"#).1, [r#"{"n":1}"#]);
+    assert_eq!(invocation(r"kafka-topics --topic or\.*").0[2], "or.*");
+}
+
+#[test]
+fn a_failure_ends_the_block_where_it_would_end_a_shell() {
+    assert_eq!(steps(&format!("{LIST} && {LIST}; {LIST}")), [LIST, "&&", LIST, LIST]);
+    assert_eq!(steps(&format!("set -euo pipefail\n{LIST} || true\n{LIST}"))[1..], [LIST, LIST, "&&"]);
+    assert_eq!(steps(&format!("bash -ec '{LIST}'\n{LIST}")), [LIST, "&&", LIST]);
+}
+
+#[test]
 fn setting_kafka_up_is_skipped() {
     let running = format!("skip: {}", programs::RUNNING);
     for text in [
@@ -168,6 +214,13 @@ fn anything_else_says_what_to_do_and_ends_the_block() {
         ("bin/kafka-server-stop.sh", "stop 1"),
         ("sudo rm -rf /tmp/kafka-logs", "has no \"rm\""),
         ("kafka-topics --topic 'a", "incomplete"),
+        ("kafka-console-producer <<EOF\n$(date)\nEOF", "Replace $(date) with a value"),
+        ("echo {\"a\":1,\"b\":2} | kafka-console-producer", "in single quotes"),
+        ("echo {\"n\":2} | kafka-console-producer.bat", "quotes after echo"),
+        ("ls | kafka-console-producer", "only the text of echo"),
+        ("ssh host kafka-topics --list", "logs in nowhere"),
+        ("ALL=$(kafka-topics --list)", "a tool's output"),
+        ("sleep 1m", "seconds"),
     ] {
         let steps = steps(&format!("{LIST}\n{text}\n{LIST}"));
         assert!(steps.len() == 2 && steps[1].starts_with("stop: ") && steps[1].contains(advice), "{text}: {steps:?}");
@@ -203,7 +256,7 @@ fn a_line_names_its_topic_and_group() {
 #[test]
 fn a_block_cannot_grow_without_bound() {
     let doubling = ["A=aaaaaaaaaaaaaaaa\n", &"A=$A$A\n".repeat(100)].concat();
-    let files = ["echo a > f\n", &"cat f >> f\n".repeat(100)].concat();
+    let files = ["echo a > f\n", &"cat f > g; cat g >> f\n".repeat(100)].concat();
     for text in [doubling, files, "kafka-topics\n".repeat(MAX_LINES + 1), "seq 2000000000".into()] {
         assert!(steps(&text).last().unwrap().contains("at most"), "{text:.40}");
     }

@@ -2,7 +2,10 @@
 
 use lab_common::text::count;
 
-use super::programs::names_kafka_program;
+use super::{
+    programs::{assignment, begins_with_variable, names_kafka_program},
+    statement::Dialect,
+};
 
 /// Replaces the line ends and spaces that editors and web pages put into a block.
 pub(super) fn normalized(text: &str) -> String {
@@ -10,8 +13,24 @@ pub(super) fn normalized(text: &str) -> String {
     text.replace(['\u{feff}', '\u{200b}'], "")
 }
 
+/// Returns the shell for which `text` is written, as its prompts, paths and variables show.
+pub(super) fn dialect(text: &str) -> Dialect {
+    let is_windows = |line: &str| {
+        let line = line.trim_start();
+        let command = after_prompt(line).unwrap_or(line);
+        line.strip_prefix("PS ").unwrap_or(line).get(1..3) == Some(":\\") && line.contains('>')
+            || command.starts_with("cd ") && command.contains(":\\")
+            || command.strip_prefix("set ").is_some_and(|rest| assignment(rest.trim_start_matches('"')).is_some())
+            || !is_remark(command)
+                && command.split_whitespace().any(|it| it.contains(".bat") && names_kafka_program(it))
+    };
+    if text.lines().any(is_windows) { Dialect::Windows } else { Dialect::Bash }
+}
+
 pub(super) struct Transcript<'a> {
     lines: Vec<&'a str>,
+    /// Whether the lines are the script of another shell, which has no prompts, typed records or output.
+    is_script: bool,
     next: usize,
     /// Whether the latest command had a prompt. The lines without one are then its output.
     has_prompt: bool,
@@ -25,12 +44,17 @@ impl<'a> Transcript<'a> {
     pub(super) fn new(text: &'a str) -> Self {
         Self {
             lines: text.lines().collect(),
+            is_script: false,
             next: 0,
             has_prompt: false,
             output_lines: 0,
             has_commented_command: false,
             comment: None,
         }
+    }
+
+    pub(super) fn of_script(text: &'a str) -> Self {
+        Self { is_script: true, ..Self::new(text) }
     }
 
     pub(super) fn position(&self) -> usize {
@@ -45,12 +69,17 @@ impl<'a> Transcript<'a> {
     /// Returns the next line that begins a command, without its prompt.
     pub(crate) fn next_command(&mut self) -> Option<&'a str> {
         loop {
-            let line = without_markdown(self.next_if(|_| true)?.trim());
+            // The spaces at the end of a line may be within quotes.
+            let line = self.next_if(|_| true)?.trim_start();
+            if self.is_script && !line.is_empty() && !line.starts_with('#') {
+                return Some(line);
+            }
+            let line = without_markdown(line);
             let prompted = after_prompt(line);
             let command = prompted.unwrap_or(line).trim_start_matches('!');
 
             if is_remark(command) {
-                self.comment = Some(command).filter(|it| it.starts_with("# "));
+                self.comment = Some(command.trim_end()).filter(|it| it.starts_with("# "));
                 self.has_commented_command |= names_kafka_program(command);
             } else if self.has_prompt && prompted.is_none() && !is_command(command) {
                 self.output_lines += 1;
@@ -74,21 +103,34 @@ impl<'a> Transcript<'a> {
         })
     }
 
-    /// Returns the lines before the line `end`, or `None` if there is no such line.
-    pub(crate) fn here_document(&mut self, end: &str) -> Option<String> {
+    /// Returns the lines before the line `end`, or `None` if there is no such line. `strips_tabs` is for `<<-`.
+    pub(crate) fn here_document(&mut self, end: &str, strips_tabs: bool) -> Option<String> {
+        let stripped = |line: &'a str| if strips_tabs { line.trim_start_matches('\t') } else { line };
         let rest = &self.lines[self.next..];
-        let Some(length) = rest.iter().position(|line| line.trim_start_matches("> ").trim() == end) else {
+        let is_exact =
+            |line: &&'a str| stripped(line) == end || self.has_prompt && line.strip_prefix("> ") == Some(end);
+        // Where Bash would find no end, a page has indented the block.
+        let is_indented = |line: &&str| line.trim_start_matches("> ").trim() == end;
+        let Some(length) = rest.iter().position(is_exact).or_else(|| rest.iter().position(is_indented)) else {
             self.next = self.lines.len();
             return None;
         };
         let prompt = if rest[length].starts_with("> ") { "> " } else { "" };
 
         self.next += length + 1;
-        Some(rest[..length].iter().flat_map(|line| [line.strip_prefix(prompt).unwrap_or(line), "\n"]).collect())
+        Some(
+            rest[..length]
+                .iter()
+                .flat_map(|line| [stripped(line.strip_prefix(prompt).unwrap_or(line)), "\n"])
+                .collect(),
+        )
     }
 
     /// Returns the records that follow the command `tool`, if that is the console producer.
     pub(crate) fn typed_records(&mut self, tool: &str) -> Option<String> {
+        if self.is_script {
+            return None;
+        }
         let is_record = |line: &str| {
             let is_typed = line.starts_with('>') || after_prompt(line).is_none() && !is_remark(line.trim());
             tool == "kafka-console-producer" && is_typed && !is_command(line.trim_start_matches('>'))
@@ -135,13 +177,14 @@ impl<'a> Transcript<'a> {
 
 /// Whether a line without a prompt is a command nevertheless. A record or a tool's output can mention a tool too.
 fn is_command(line: &str) -> bool {
-    super::programs::is_for_shell(line) && names_kafka_program(line)
+    let may_name_tool = names_kafka_program(line) || line.ends_with(['\\', '|']);
+    super::programs::is_for_shell(line) && may_name_tool || begins_with_variable(line)
 }
 
 /// Removes a list's bullet and the backticks around a command, which notes in Markdown have.
 fn without_markdown(line: &str) -> &str {
     let item = line.strip_prefix("- ").or(line.strip_prefix("* ")).unwrap_or(line);
-    let code = item.strip_prefix('`').and_then(|it| it.strip_suffix('`')).unwrap_or(item);
+    let code = item.strip_prefix('`').and_then(|it| it.trim_end().strip_suffix('`')).unwrap_or(item);
     if super::programs::is_for_shell(code) { code } else { line }
 }
 
