@@ -250,11 +250,20 @@ impl Lab {
             Step::Other(line) => self.execute(&line).map(|output| self.print(Line::Output(output))),
             Step::Skip(why) => return self.print(Line::Note(why)),
             Step::Stop(why) => Err(why),
+            Step::StopOnFailure(why) if self.has_tool_failed() => Err(why),
+            Step::StopOnFailure(_) => Ok(()),
         };
         if let Err(why) = result {
             self.print(Line::Rejected(why));
             self.send(ConsoleCommand::CancelBlock);
         }
+    }
+
+    fn has_tool_failed(&self) -> bool {
+        self.change(|state| {
+            let last = state.backend.world().zip(state.backend.typed());
+            last.is_some_and(|(world, typed)| !world.has_command_succeeded(typed.number))
+        })
     }
 
     fn start_tool(&self, line: &str, follows_another: bool) -> Result<(), String> {
