@@ -102,12 +102,19 @@ fn fill(binary: &Path, bootstrap: &str) -> Result<()> {
     Ok(())
 }
 
-fn request(address: &str, target: &str, token: &str, body: &str) -> Result<Value> {
+pub(super) fn request(address: &str, target: &str, token: &str, body: &str) -> Result<Value> {
+    Ok(serde_json::from_str(&request_text(address, target, token, body)?)?)
+}
+
+/// Sends an HTTP request, where `target` has the method and the path, and returns the body of a successful response.
+pub(super) fn request_text(address: &str, target: &str, token: &str, body: &str) -> Result<String> {
     let (mut stream, mut response, length) = (TcpStream::connect(address)?, String::new(), body.len());
-    let headers = format!("Host: {address}\r\nAuthorization: Bearer {token}\r\nContent-Length: {length}");
+    let headers = format!(
+        "Host: {address}\r\nAuthorization: Bearer {token}\r\nContent-Type: application/json\r\nContent-Length: {length}"
+    );
     stream.write_all(format!("{target} HTTP/1.1\r\n{headers}\r\nConnection: close\r\n\r\n{body}").as_bytes())?;
     stream.read_to_string(&mut response)?;
     let (head, body) = response.split_once("\r\n\r\n").context("the response has no body")?;
     ensure!(head.starts_with("HTTP/1.1 200"), "{target}: {body}");
-    Ok(serde_json::from_str(body)?)
+    Ok(body.into())
 }

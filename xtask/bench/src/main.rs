@@ -1,7 +1,8 @@
 //! `cargo xtask bench`: prints measurements and ratios. No result fails the build.
 //!
 //! If Java is installed, Apache Kafka is measured in the same run for comparison. `docs/evidence/performance.md` has
-//! the methods, and `sim`, `one`, `three`, `workloads` and `security` each replace their page in `docs/results`.
+//! the methods, and `sim`, `one`, `three`, `workloads`, `waits` and `security` each replace their page in
+//! `docs/results`.
 
 mod alternate;
 mod browse;
@@ -22,6 +23,7 @@ mod throughput;
 mod tiered;
 mod transactions;
 mod usage;
+mod waits;
 mod workloads;
 
 use std::{path::Path, process::ExitCode};
@@ -60,6 +62,7 @@ const ALL: &[(&str, Bench)] = &[
     ("one", Recorded("Throughput of one node", |binary, options| throughput::throughput(binary, options, 1))),
     ("three", Recorded("Throughput of three nodes", |binary, options| throughput::throughput(binary, options, 3))),
     ("workloads", Recorded("CPU time, memory and latency by workload", workloads::workloads)),
+    ("waits", Recorded("The time of each command and list", waits::waits)),
     ("groups", Printed(groups::groups)),
     ("modern-groups", Rows("members-*,share-*")),
     ("transactions", Printed(transactions::transactions)),

@@ -9,9 +9,9 @@ cargo xtask bench [NAME]... [OPTION]... runs the named benchmarks, or all of the
 
   --binary PATH     measure this kafka-lab binary instead of building one
   --baseline PATH   one, three, sim: also measure this binary, such as an earlier release
-  --rows PATTERNS   workloads: run only these rows, such as 'json-*,latency', and write no page
-  --rounds N        workloads, sim: the number of measured rounds, which also scales Kafka's warm-up (default: 3)
-  --no-kafka        workloads, one, three: leave out Apache Kafka, and write no page
+  --rows PATTERNS   workloads, waits: run only these rows, such as 'json-*,latency', and write no page
+  --rounds N        workloads, waits, sim: the number of measured rounds, which also scales Kafka's warm-up (default: 3)
+  --no-kafka        workloads, waits, one, three: leave out Apache Kafka, and write no page
   --short           security: only check that the benchmark runs, and write no page";
 
 #[derive(Clone, Default)]

@@ -18,6 +18,17 @@ pub(super) fn precise_cpu_seconds(pids: &[u32]) -> Result<f64> {
     Ok(seconds)
 }
 
+/// Like [`children_cpu_seconds`], but not rounded to ticks of 10 ms.
+pub(super) fn precise_children_cpu_seconds() -> f64 {
+    // SAFETY: Zero is a valid value for every field, and the call writes only to `usage`.
+    let usage = unsafe {
+        let mut usage: libc::rusage = std::mem::zeroed();
+        libc::getrusage(libc::RUSAGE_CHILDREN, &raw mut usage);
+        usage
+    };
+    [usage.ru_utime, usage.ru_stime].iter().map(|time| time.tv_sec as f64 + time.tv_usec as f64 / 1e6).sum()
+}
+
 pub(crate) fn rss_mib(pids: &[u32]) -> f64 {
     memory_mib(pids, "VmRSS:")
 }

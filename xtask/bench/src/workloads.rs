@@ -6,7 +6,7 @@
 mod rows;
 
 // What the workloads share.
-mod connection;
+pub(crate) mod connection;
 mod meter;
 mod records;
 mod target;

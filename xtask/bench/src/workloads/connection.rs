@@ -24,10 +24,10 @@ use crate::request;
 const IN_FLIGHT: usize = 5;
 
 /// An encoded request, with its length prefix.
-pub(super) struct Frame<R>(Vec<u8>, PhantomData<R>);
+pub(crate) struct Frame<R>(Vec<u8>, PhantomData<R>);
 
 impl<R: Request> Frame<R> {
-    pub(super) fn of(request: &R) -> Self {
+    pub(crate) fn of(request: &R) -> Self {
         let parts = frame::request_parts(version(R::KEY), 0, "bench", request);
         let len: usize = parts.iter().map(Part::len).sum();
         let mut frame = (len as u32).to_be_bytes().to_vec();
@@ -50,26 +50,26 @@ fn version(api: ApiKey) -> i16 {
     }
 }
 
-pub(super) struct Connection {
+pub(crate) struct Connection {
     socket: TcpStream,
     tls: Option<ClientConnection>,
 }
 
 impl Connection {
-    pub(super) fn open(address: &str, tls: Option<Arc<ClientConfig>>) -> Result<Self> {
+    pub(crate) fn open(address: &str, tls: Option<Arc<ClientConfig>>) -> Result<Self> {
         let socket = request::connect(address).with_context(|| format!("connecting to {address}"))?;
         socket.set_write_timeout(socket.read_timeout()?)?;
         let name = socket.peer_addr()?.ip().into();
         Ok(Self { socket, tls: tls.map(|config| ClientConnection::new(config, name)).transpose()? })
     }
 
-    pub(super) fn call<R: Request>(&mut self, request: &R) -> Result<R::Response> {
+    pub(crate) fn call<R: Request>(&mut self, request: &R) -> Result<R::Response> {
         self.send(&Frame::of(request))?;
         self.receive::<R>()
     }
 
     /// Sends `count` requests, cycling through `frames`, and calls `receive` once for each response.
-    pub(super) fn pipeline<R>(
+    pub(crate) fn pipeline<R>(
         &mut self,
         frames: &[Frame<R>],
         count: usize,
@@ -84,7 +84,7 @@ impl Connection {
         (0..count.min(IN_FLIGHT)).try_for_each(|_| receive(self))
     }
 
-    pub(super) fn send<R>(&mut self, frame: &Frame<R>) -> Result<()> {
+    pub(crate) fn send<R>(&mut self, frame: &Frame<R>) -> Result<()> {
         interrupt::check()?;
         let sent = match &mut self.tls {
             Some(tls) => Stream::new(tls, &mut self.socket).write_all(&frame.0),
@@ -93,14 +93,14 @@ impl Connection {
         sent.context("sending a request")
     }
 
-    pub(super) fn receive<R: Request>(&mut self) -> Result<R::Response> {
+    pub(crate) fn receive<R: Request>(&mut self) -> Result<R::Response> {
         let mut bytes = vec![0; self.read_length()?];
         self.read(&mut bytes)?;
         Ok(frame::parse_response::<R>(version(R::KEY), &bytes.into())?.1)
     }
 
     /// Reads a response without decoding it. Fails if it has fewer than `least` bytes, as an error response would.
-    pub(super) fn discard(&mut self, least: usize) -> Result<()> {
+    pub(crate) fn discard(&mut self, least: usize) -> Result<()> {
         let mut left = self.read_length()?;
         ensure!(left >= least, "a response has {left} bytes, but its data needs {least}");
         let mut buffer = vec![0; left.min(256 << 10)];
@@ -113,7 +113,7 @@ impl Connection {
     }
 
     /// Fails if the broker has responded, or closed the connection.
-    pub(super) fn check_waiting(&self) -> Result<()> {
+    pub(crate) fn check_waiting(&self) -> Result<()> {
         self.socket.set_nonblocking(true)?;
         let peeked = self.socket.peek(&mut [0]);
         self.socket.set_nonblocking(false)?;
@@ -137,13 +137,13 @@ impl Connection {
 }
 
 /// Fails unless the error code is `NONE`.
-pub(super) fn check(error_code: i16) -> Result<()> {
+pub(crate) fn check(error_code: i16) -> Result<()> {
     ensure!(error_code == 0, "the broker responded with {}", ErrorCode::from_code(error_code).name());
     Ok(())
 }
 
 /// Repeats `attempt` until it succeeds. Returns its last error after a minute, or an I/O error immediately.
-pub(super) fn retry<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
+pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
     let result = lab::poll(Duration::from_secs(60), || match attempt() {
         Err(error) if !error.is::<std::io::Error>() => None,
         result => Some(result),
