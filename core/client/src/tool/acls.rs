@@ -16,7 +16,7 @@ use lab_protocol::{
 
 use super::{
     Run, Spec,
-    admin::{Destination, Transport, first},
+    admin::{Destination, Transport, any_transient, first},
     cluster::{Cluster, Stop, ToolError, check, failed, misused},
     errors::exception,
     flags::Flags,
@@ -129,21 +129,24 @@ fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     if selected.values().any(SortedSet::is_empty) {
         return misused("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
     }
-    let added = cluster.each(selected, |(pattern, entries), _, cluster, out| {
+    let creations = cluster.each(selected, |(pattern, entries), _, cluster, out| {
         let existing = describe(cluster, pattern.filter())?.remove(pattern).unwrap_or_default();
         for entry in entries.intersection(&existing) {
             writeln!(out, "Acl (pattern={pattern}, entry={entry}) already exists.")?;
         }
         let missing: SortedSet<Entry> = entries.difference(&existing).cloned().collect();
-        if missing.is_empty() {
-            return Ok(());
+        if !missing.is_empty() {
+            writeln!(out, "Adding ACLs for resource `{pattern}`: \n {}", lines(&missing))?;
         }
-        writeln!(out, "Adding ACLs for resource `{pattern}`: \n {}", lines(&missing))?;
-        let creations = missing.into_iter().map(|entry| pattern.bind(entry).to_creation()).collect();
-        let response =
-            cluster.request("createAcls", Destination::Any, &CreateAclsRequest { creations }, |response| {
-                first(&response.results, |result| result.error_code)
-            })?;
+        Ok(Vec::from_iter(missing.into_iter().map(|entry| pattern.bind(entry).to_creation())))
+    })?;
+
+    // Each request waits for the controller's commit, so the resources share them.
+    let added = cluster.each_batch(&creations.concat(), |creations, _, cluster, _| {
+        let request = CreateAclsRequest { creations: creations.to_vec() };
+        let response = cluster.request("createAcls", Destination::Any, &request, |response| {
+            any_transient(response.results.iter().map(|result| result.error_code))
+        })?;
         response.results.into_iter().try_for_each(|result| check(result.error_code, result.error_message.as_deref()))
     });
     added.map(drop)
