@@ -98,9 +98,10 @@ impl Definition {
         self.stored_guid().unwrap_or(&self.fingerprint)
     }
 
-    /// Whether a record may name this schema by `guid`, because any registry may have reported that.
-    pub(super) fn is_known_as(&self, guid: &str) -> bool {
-        [self.guid(), &self.derived_guid, &self.fingerprint].iter().any(|known| known.eq_ignore_ascii_case(guid))
+    /// Returns each GUID by which a record may name this schema, because any registry may have reported it. They are in
+    /// lower case.
+    pub(super) fn known_guids(&self) -> [String; 3] {
+        [self.guid(), &self.derived_guid, &self.fingerprint].map(str::to_ascii_lowercase)
     }
 
     pub(super) fn is_contract(&self) -> bool {

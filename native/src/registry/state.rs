@@ -23,6 +23,8 @@ pub(super) struct State {
     pub(super) modes: SortedMap<Scope, Mode>,
     /// The subjects and versions that have each ID.
     uses: SortedMap<i32, Vec<(String, i32)>>,
+    /// The [known GUIDs](Definition::known_guids) of each version, with its subject and number.
+    guids: SortedSet<(String, String, i32)>,
     /// The IDs that each schema has had.
     ids: SortedSet<(Fingerprint, i32)>,
     /// The schema that each ID has stood for, even if it was deleted. An unknown schema has an empty fingerprint.
@@ -95,6 +97,12 @@ impl State {
     }
 
     fn put(&mut self, subject: String, version: i32, entry: Option<Entry>) {
+        let guids = |entry: &Entry| entry.definition.known_guids().map(|guid| (guid, subject.clone(), version));
+        for guid in self.entry(&subject, version).map(guids).into_iter().flatten() {
+            self.guids.remove(&guid);
+        }
+        self.guids.extend(entry.iter().flat_map(guids));
+
         let new_id = entry.as_ref().map(|entry| entry.id);
         let versions = self.subjects.entry(subject.clone()).or_default();
         let old = match entry {
@@ -149,6 +157,14 @@ impl State {
     pub(super) fn entries(&self) -> impl Iterator<Item = (&str, i32, &Entry)> {
         let all = self.subjects.iter();
         all.flat_map(|(subject, versions)| versions.iter().map(|(version, entry)| (subject.as_str(), *version, entry)))
+    }
+
+    /// Returns the versions that a record may name by `guid`, in the order of [`Self::entries`].
+    pub(super) fn known_as(&self, guid: &str) -> impl Iterator<Item = &Entry> {
+        let guid = guid.to_ascii_lowercase();
+        let from = self.guids.range((guid.clone(), String::new(), i32::MIN)..);
+        from.take_while(move |(other, ..)| *other == guid)
+            .filter_map(|(_, subject, version)| self.entry(subject, *version))
     }
 
     /// Returns the versions of `subject`, oldest first.

@@ -185,7 +185,7 @@ fn uses(call: &Call, id: &str) -> ApiResult<SortedSet<(String, i32)>> {
 
 /// Returns the versions of the one schema that `guid` names.
 fn with_guid<'a>(state: &'a State, guid: &str) -> Vec<&'a Entry> {
-    let known = || state.entries().map(|(.., entry)| entry).filter(|entry| entry.definition.is_known_as(guid));
+    let known = || state.known_as(guid);
     // Confluent's hash leaves out the format, so two schemas can share it. The one that reports it comes first.
     let owner = known().min_by_key(|entry| (!entry.definition.guid().eq_ignore_ascii_case(guid), entry.id));
     let owner = owner.map(|entry| &entry.definition.fingerprint);

@@ -234,8 +234,7 @@ fn stored_form(state: &State, id: i32, new: &Arc<Definition>) -> Arc<Definition>
         return entry.definition.clone();
     }
     // Confluent's hash leaves out the format, but a GUID must never stand for two schemas.
-    let is_rival = |other: &Definition| other.fingerprint != new.fingerprint && other.is_known_as(&new.derived_guid);
-    let is_taken = state.entries().any(|(.., entry)| is_rival(&entry.definition));
+    let is_taken = state.known_as(&new.derived_guid).any(|other| other.definition.fingerprint != new.fingerprint);
     Arc::new(new.with_guid(if is_taken { &new.fingerprint } else { &new.derived_guid }))
 }
 
