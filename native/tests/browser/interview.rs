@@ -91,7 +91,7 @@ impl Candidate {
                 let text = self.page.eval("document.querySelector('.qz-text > details:last-child')?.textContent").await;
                 assert_eq!(text, format!("Source{source}"), "{last}");
             }
-            let reason = "document.querySelector('.qz-verdict > span:last-child').innerText.split('. ')[1] ?? ''";
+            let reason = "document.querySelector('.qz-verdict').textContent.split('. ').slice(1).join('').trim()";
             assert_ne!(self.page.eval(reason).await, "", "{last}: the verdict explains");
         }
     }
@@ -105,7 +105,7 @@ async fn a_chain_ends_in_an_open_question_and_the_result_is_kept() {
     candidate.begin(false).await;
     let mut topics = Vec::new();
     for next in 2..=3 {
-        page.find("region", "Cluster").await;
+        page.find("region", "The cluster in the question").await;
         topics.push(page.eval(crate::quiz::TOPICS).await);
         candidate.answer().await;
         candidate.lock_in().await;
@@ -276,7 +276,7 @@ async fn the_cluster_is_in_the_state_that_the_question_describes() {
     let Some(server) = Server::serve() else { return };
     let candidate = Candidate { page: Page::open(&server.url("/#question=acks/wall"), 1440, 900).await };
     let page = &candidate.page;
-    page.find("region", "Cluster").await;
+    page.find("region", "The cluster in the question").await;
     // The question says that only the leader is left in the ISR.
     assert_eq!(page.eval("lab.view().nodes.filter(node => node.process == 'down').length").await, 2);
     let disabled = page.find("button", "Lock in").await.call("function() { return this.disabled; }").await;

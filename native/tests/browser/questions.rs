@@ -135,7 +135,11 @@ async fn every_way_to_answer_works_by_keyboard() {
     let candidate = Candidate::ask(&page, &server, "followers-pull/sent-to").await;
     let broker = candidate.texts(true).remove(0);
     let node = candidate.question.options.iter().find_map(|option| option.number.filter(|_| option.right));
-    page.eval(&format!("document.querySelector('#cluster [data-node=\"{}\"]').click()", node.expect("a node"))).await;
+    page.eval(&format!(
+        "document.querySelector('#cluster .dr-part[data-part=\"broker:{}\"]').click()",
+        node.expect("a node")
+    ))
+    .await;
     let chosen =
         "document.querySelector('form[aria-label=Question] .choices input:checked')?.closest('label').innerText";
     page.until("the card is the answer", chosen, |text| text.as_str() == Some(broker.as_str())).await;
@@ -179,7 +183,7 @@ async fn a_prediction_and_a_marked_question_reach_one_review_on_a_phone() {
     page.find("button", "Kill consumer A").await;
 
     let candidate = Candidate::ask(&page, &server, "acks/wall").await;
-    for part in [".cl-stage", ".question legend", ".question .dr-options label"] {
+    for part in ["#cluster", ".question legend", ".question .dr-options label"] {
         assert!(page.is_fully_visible(part).await, "{part}");
     }
     page.choose("radio", &candidate.texts(true)[0]).await;

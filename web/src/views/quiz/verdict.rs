@@ -56,7 +56,10 @@ pub(super) fn panel_status(active: &ActiveQuestion, question: &Question) -> Html
     };
     match question.kind {
         Kind::Order => reply(is_right, "The events happened in this order."),
-        Kind::Many | Kind::Words if is_right => reply(true, &active.draft.text(question).unwrap_or_default()),
+        Kind::Many | Kind::Words if is_right => {
+            let keys = question.options.iter().filter(|option| option.right);
+            html! { <>{ reply(true, "") }{ for keys.map(|key| labelled("", key)) }</> }
+        }
         Kind::Many | Kind::Words => {
             let mistake =
                 |option: &AnswerOption| labelled(if option.right { "You missed: " } else { "Incorrect: " }, option);

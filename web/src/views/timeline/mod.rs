@@ -47,7 +47,8 @@ pub(crate) fn Timeline(props: &TimelineProps) -> Html {
     let lab = use_lab();
     let snapshot = &props.snapshot;
     let area = use_node_ref();
-    let (width, _) = use_size(&area);
+    // A hidden timeline has no width.
+    let width = use_size(&area).0.max(LEFT + RIGHT + 1.0);
     let scale = {
         let lab = lab.clone();
         let head = snapshot.branches.iter().map(|branch| branch.head).max().unwrap_or(snapshot.head).max(snapshot.head);
