@@ -1,7 +1,7 @@
 //! The glossary of Kafka terms used by the lessons and the cluster diagram: `glossary.md`, and `messages.md` for
 //! protocol messages.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 use std::sync::LazyLock;
 

@@ -1,6 +1,6 @@
 //! Merged lessons: the current names of lessons, steps and questions of earlier releases.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 use lab_common::{order::Order, sorted::SortedMap};
 use serde::Deserialize;

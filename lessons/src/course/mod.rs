@@ -1,6 +1,6 @@
 //! The course as `course.toml` defines it: modules with their lessons in teaching order, and learning paths.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 pub mod catalog;
 pub mod glossary;

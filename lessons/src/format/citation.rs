@@ -1,6 +1,6 @@
 //! The sources of a model answer, a handbook table, an error page or a worked design.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 use crate::format::words::Words;
 

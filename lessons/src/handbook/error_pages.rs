@@ -3,7 +3,7 @@
 //! Causes that several pages have are in `errors/_causes.md`, and the code of remedies is in `errors/NAME.jsh`.
 //! The page downloads these files when it needs them.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 use std::collections::BTreeMap;
 

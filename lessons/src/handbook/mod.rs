@@ -2,7 +2,7 @@
 //!
 //! The page downloads these files when it needs them, so they are not part of its first load.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 pub mod error_pages;
 pub mod pasted;

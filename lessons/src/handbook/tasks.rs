@@ -1,6 +1,6 @@
 //! The everyday tasks, read from `handbook/tasks-GROUP.md`: a question, the command that answers it, and its trap.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //!
 //! The page downloads these files when it needs them. The exercises that the simulator grades are in `design`.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 use std::collections::BTreeMap;
 

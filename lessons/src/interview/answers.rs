@@ -2,7 +2,7 @@
 //!
 //! Native programs have the file compiled in. The page downloads it when it is needed and passes it to [`load`].
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 
 use std::sync::OnceLock;
 

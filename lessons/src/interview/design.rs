@@ -1,7 +1,7 @@
 //! System-design exercises: the files in `designs/`, which state requirements and the choices that a design consists of.
 //! `trial` runs a design under the exercise's faults.
 //!
-//! `docs/reference/course-files.md` describes the format.
+//! `docs/develop/course-files.md` describes the format.
 //!
 //! `tests/lessons/designs.rs` checks that the reference design meets every requirement on two seeds. It then runs each design
 //! that differs from the reference in one choice. Among those runs, every choice must break a requirement, every

@@ -1,4 +1,4 @@
-//! Generates the pages of `docs/reference` and fails when one is stale. `REWRITE=1` saves them instead.
+//! Generates most pages of `docs/reference`, and fails when one is stale. `REWRITE=1` saves them instead.
 //!
 //! A page is its file in `templates`, with each `{{name}}` replaced by text that is generated from the code.
 
@@ -28,7 +28,6 @@ mod scenarios;
 mod source;
 mod types;
 mod views;
-mod written;
 
 use std::{env, fs, path::Path};
 

@@ -1,6 +1,6 @@
 //! The editorial rules, which apply only to the built-in course. This module checks most of those that need no run.
 //!
-//! `docs/reference/course-files.md` lists the rules.
+//! `docs/develop/course-files.md` lists the rules.
 //!
 //! # Further checks
 //!

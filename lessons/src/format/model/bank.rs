@@ -1,6 +1,6 @@
 //! Reads the bank of [`crate::questions::cluster_quiz`] as a lesson without steps.
 //!
-//! `docs/reference/course-files.md` describes the format, including the chains of questions about a diagnosis.
+//! `docs/develop/course-files.md` describes the format, including the chains of questions about a diagnosis.
 //!
 //! `tests/lessons/diagnosed_quiz` checks these chains on a table of faults.
 //!
