@@ -456,6 +456,6 @@ pub(crate) const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Missing,
-        "Kerberos, delegation tokens, AWS IAM, and Java plug-ins such as custom authorizers, callback handlers and principal builders. A node configured with one does not start.",
+        "Kerberos, delegation tokens, AWS IAM, and Java plug-ins. A node does not start if one of them concerns security, as a custom authorizer, callback handler or principal builder does. It only warns about metric.reporters.",
     ),
 ];
