@@ -1,7 +1,7 @@
 //! The command reference, from clap's command tree and the help of Kafka's tools.
 
 use clap::{Arg, Command};
-use lab_client::tool::{catalog, is_storage_tool};
+use lab_client::tool::catalog;
 
 use crate::{
     lab,
@@ -57,7 +57,6 @@ fn the_page_is_current() {
     root.build();
     let shared = Shared::all(&root);
     let commands: String = subcommands(&root).map(|command| section(command, 3, &shared)).collect();
-    let tools: String = catalog().map(|(name, _)| tool_section(name)).collect();
     crate::check_page(
         "cli.md",
         &[
@@ -65,7 +64,6 @@ fn the_page_is_current() {
             ("shared", shared.iter().map(Shared::section).collect()),
             ("commands", commands),
             ("tool index", tool_index()),
-            ("tools", tools),
         ],
     );
 }
@@ -147,28 +145,19 @@ fn argument_row(arg: &Arg) -> Row {
 
 fn tool_index() -> String {
     let row = |(name, about): (&str, &str)| {
-        let help = tool_help(&[name]);
+        let help = tool_help(name);
         let unsupported = help.lines().find_map(|line| line.strip_prefix(UNSUPPORTED)).unwrap_or_default();
-        [format!("[`{name}`](#{name})"), escape(about), code_list(unsupported.split(", "))]
+        [code(name), escape(about), code_list(unsupported.split(", "))]
     };
     let rows: Vec<[String; 3]> = catalog().map(row).collect();
     assert!(rows.iter().any(|[.., unsupported]| !unsupported.is_empty()), "no help has the line {UNSUPPORTED:?}");
     table(["Tool", "Purpose", "Options that only Kafka's tool has"], rows)
 }
 
-fn tool_section(name: &str) -> String {
-    let mut text = format!("### {name}\n\n{}", tool_help(&[name]));
-    // Only this tool has separate help for its subcommands.
-    if is_storage_tool(name) {
-        text.extend(["info", "format"].map(|subcommand| tool_help(&[name, subcommand])));
-    }
-    text
-}
-
-/// Returns the `--help` output of the Kafka tool named by `words`, as a fenced Markdown block. The tool runs without a
-/// terminal or environment variables, so the text has a fixed width and no colours.
-fn tool_help(words: &[&str]) -> String {
-    let output = lab::lab(&[&["tool"], words, &["--help"]].concat()).env_clear().output().unwrap();
-    assert!(output.status.success(), "{words:?}: {}", lab::stderr(&output));
-    format!("```text\n{}\n```\n\n", String::from_utf8(output.stdout).unwrap().trim_end())
+/// Returns the `--help` output of Kafka's tool `name`. It runs without a terminal or environment variables, so the text
+/// has a fixed width and no colours.
+fn tool_help(name: &str) -> String {
+    let output = lab::lab(&["tool", name, "--help"]).env_clear().output().unwrap();
+    assert!(output.status.success(), "{name}: {}", lab::stderr(&output));
+    String::from_utf8(output.stdout).unwrap()
 }

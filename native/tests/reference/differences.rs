@@ -1,11 +1,11 @@
-//! The page of differences from Apache Kafka, from `fidelity`.
+//! The pages of differences from Apache Kafka, from `fidelity`.
 
 use lab_sim::fidelity::{Area, Cause, in_area, response_differences};
 
 use crate::markdown::{code_list, escape, table};
 
 #[test]
-fn the_page_is_current() {
+fn the_pages_are_current() {
     let mut areas = Area::ALL;
     // Readers look for missing features first.
     areas.sort_by_key(|area| *area != Area::Missing);
@@ -22,11 +22,7 @@ fn the_page_is_current() {
     let causes = Cause::ALL.map(|cause| [cause.title().to_owned(), cause.meaning().to_owned()]);
     crate::check_page(
         "differences.md",
-        &[
-            ("causes", table(["Cause", "Meaning"], causes)),
-            ("areas", areas.map(section).concat()),
-            ("responses", responses(true)),
-            ("unverified", responses(false)),
-        ],
+        &[("causes", table(["Cause", "Meaning"], causes)), ("areas", areas.map(section).concat())],
     );
+    crate::check_page("responses.md", &[("responses", responses(true)), ("unverified", responses(false))]);
 }

@@ -1,4 +1,13 @@
 //! The part of a ledger that fits into the metadata of one committed offset.
+//!
+//! This is the page of a partition whose offsets 3 to 5 and 9 have been sent:
+//!
+//! ```text
+//! 1 q1Sh-9_ISia_zwGINzRvyQ 1798967650000 doubtful= sent=3+3,3+1 changed=
+//! ```
+//!
+//! It has the format's version, the topic's ID, the time at which the ledger was begun, and three lists of offsets. A range
+//! is `GAP+LENGTH`, where `GAP` is its distance from the end of the previous range.
 
 use std::{fmt, ops::Range};
 

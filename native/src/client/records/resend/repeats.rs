@@ -2,6 +2,9 @@
 //!
 //! The ledger is exact, but lacks the runs of earlier releases, of logins that may not write it, and the last window of
 //! a killed run. Their only trace is an equal record in the destination, which may also be a customer's equal order.
+//!
+//! An equal record cannot be from a run if its producer wrote the original, is transactional, or is not idempotent. Its
+//! producer looks like a run if its first two records equal two of the selected ones, which an application's hardly do.
 
 use lab_browse::resend::{Choice, Preview, Treatment};
 
