@@ -1,5 +1,5 @@
 //! `cargo xtask mutations`: mutation testing. Injects one bug at a time (`core/common/src/mutations.rs`) and prints which check
-//! detects it, to show that the checkers work. A run of all bugs rewrites `docs/results/mutations.md`.
+//! detects it, to show that the checkers work. A run of all bugs records its result in `docs/results`.
 //!
 //! # Add an invariant and its mutation
 //!
@@ -297,7 +297,7 @@ impl fmt::Display for Detector {
 }
 
 /// Runs mutation testing: injects each bug in `names` in turn, and fails if one goes undetected. If `names` is empty,
-/// it tests all bugs and rewrites `docs/results/mutations.md`.
+/// it tests all bugs and records its result in `docs/results`.
 pub(crate) fn mutations(names: &[String]) -> Result<()> {
     let program = build()?;
     let all = bugs(&program)?;
@@ -411,7 +411,7 @@ fn recorded_seed(bug: &str) -> Result<Option<u64>> {
 
 /// Writes the results and the detecting seeds of `cargo xtask COMMAND`, which has injected all `bugs`.
 fn record(origin: &Origin, command: &str, bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
-    origin.record("mutations", "Mutation results", command, &report(bugs, hunts))?;
+    origin.record_check("Mutations", command, &report(bugs, hunts))?;
 
     let mut lines = String::new();
     for (bug, caught) in bugs.iter().zip(hunts) {
@@ -470,9 +470,9 @@ fn report(bugs: &[&Bug], hunts: &[Caught]) -> String {
     let detected = hunts.iter().flatten().count();
     let by_fuzzer = hunts.iter().flatten().filter(|by| matches!(by, Detector::Fuzz { .. })).count();
     let missed = bugs.iter().zip(hunts).filter(|(_, caught)| caught.is_none());
-    let missed = missed.map(|(bug, _)| format!("- Not detected: `{}` ({}). {}\n", bug.name, bug.of, bug.what));
+    let missed = missed.map(|(bug, _)| format!(" Not detected: `{}` ({}). {}", bug.name, bug.of, bug.what));
     format!(
-        "{detected} of {} mutations were detected: {by_fuzzer} by the fuzzer and {} by tests.\n\n{}",
+        "{detected} of {} mutations were detected: {by_fuzzer} by the fuzzer and {} by tests.{}",
         bugs.len(),
         detected - by_fuzzer,
         missed.collect::<String>()

@@ -1,4 +1,5 @@
-//! Writes the pages of `docs/results`. Each holds one run, with its command, release, commit and machine.
+//! Writes `docs/results`. A result is a page or a row of `checks.md`, and holds one run with its command, release, commit
+//! and machine.
 
 use std::path::Path;
 
@@ -49,6 +50,22 @@ impl Origin {
     /// stays, because figures from different commits cannot be compared.
     pub fn record(&self, page: &str, title: &str, command: &str, body: &str) -> Result<()> {
         self.write(&crate::root().join(format!("docs/results/{page}.md")), title, command, body)
+    }
+
+    /// Replaces the row `check` of `docs/results/checks.md` with `outcome`, the result of `cargo xtask COMMAND`.
+    pub fn record_check(&self, check: &str, command: &str, outcome: &str) -> Result<()> {
+        self.write_row(&crate::root().join("docs/results/checks.md"), check, command, outcome)
+    }
+
+    fn write_row(&self, path: &Path, check: &str, command: &str, outcome: &str) -> Result<()> {
+        let page = std::fs::read_to_string(path).with_context(|| format!("reading {}", path.display()))?;
+        let start = format!("| {check} |");
+        let old = page.lines().find(|line| line.starts_with(&start));
+        let old = old.with_context(|| format!("{} has no row for {check}", path.display()))?;
+        let new = format!("{start} {outcome} | `{command}` | {} |", self.description);
+        std::fs::write(path, page.replace(old, &new)).with_context(|| format!("writing {}", path.display()))?;
+        println!("wrote {}", path.display());
+        Ok(())
     }
 
     fn write(&self, path: &Path, title: &str, command: &str, body: &str) -> Result<()> {
@@ -105,6 +122,18 @@ mod tests {
 
         let expected = format!("# New\n\nWritten by `cargo xtask swarm` at commit 2.\n{METHODS}\n\ntable\n");
         assert_eq!(std::fs::read_to_string(page).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_check_replaces_only_its_row() {
+        let page = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&page, "| Groups | old |\n| Groups and ACLs | old |\n").unwrap();
+        let origin = Origin { description: "commit 2".into() };
+        origin.write_row(page.path(), "Groups", "compare", "new").unwrap();
+
+        let expected = "| Groups | new | `compare` | commit 2 |\n| Groups and ACLs | old |\n";
+        assert_eq!(std::fs::read_to_string(&page).unwrap(), expected);
+        assert!(origin.write_row(page.path(), "Quotas", "compare", "new").is_err());
     }
 
     #[test]

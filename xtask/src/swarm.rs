@@ -44,6 +44,10 @@ const FAILED_SEEDS: &str = "xtask/failed-seeds.txt";
 
 /// The number of seeds in a campaign, unless `--seeds` or `--fresh` is given.
 const CAMPAIGN_SEEDS: u64 = 100_000;
+/// The introduction of the recorded results.
+const EXEMPTIONS: &str = "An exemption is a check that a seed waives, because an injected fault or an operator's action \
+    voids that guarantee.\nOne seed can have several. [The list](../../core/sim/src/sim/check/exemption.rs) gives the \
+    cause of each.";
 
 pub(crate) fn swarm(args: &[String]) -> Result<()> {
     let mut scenario = None;
@@ -82,9 +86,10 @@ pub(crate) fn swarm(args: &[String]) -> Result<()> {
     };
     let rows = FAMILIES.iter().map(|(family, _)| row(&sh, &binary, family, (start, seeds)));
     let rows = rows.collect::<Result<Vec<_>>>()?;
-    let header = ["Scenario", "Seeds", "Faults", "Simulated hours", "Violations", "Seeds with an exemption"];
+    let header = ["Scenario", "Seeds", "Faults", "Simulated hours", "Violations", "Exemptions"];
     let has_passed = rows.iter().all(|row| row[4] == "0");
-    origin.record("fuzzer", "Fuzzer results", &format!("swarm {}", args.join(" ")), &results::table(&header, rows))?;
+    let body = format!("{EXEMPTIONS}\n\n{}", results::table(&header, rows));
+    origin.record("fuzzer", "Fuzzer results", &format!("swarm {}", args.join(" ")), &body)?;
     ensure!(has_passed, "a seed violated an invariant; its scenario, number and link are printed above");
     Ok(())
 }
@@ -174,7 +179,7 @@ fn row(sh: &Shell, binary: &Path, family: &str, (start, seeds): (u64, u64)) -> R
         totals["faults"].to_string(),
         format!("{:.1}", totals["sim_ms"].as_f64().context("no simulated time")? / 3.6e6),
         totals["broken"].to_string(),
-        exemptions.map(|(name, seeds)| format!("{name}: {seeds}")).collect::<Vec<_>>().join(", "),
+        exemptions.filter_map(|(_, seeds)| seeds.as_u64()).sum::<u64>().to_string(),
     ])
 }
 

@@ -128,7 +128,7 @@ struct Options {
     shrinks: bool,
     /// Whether the report also lists the number of requests per API, and where the time went.
     verbose: bool,
-    /// With `--record`, the origin of the run, whose totals are then written to a page of `docs/results`.
+    /// With `--record`, the origin of the run, whose totals are then written to `docs/results`.
     record: Option<Origin>,
 }
 
@@ -253,8 +253,7 @@ fn conclude(report: &Report, begun: Instant, options: &Options, failed: Result<(
             _ => ("Requests and batches", ""),
         };
         let command = format!("compare --record{flag} --start {} --seeds {}", options.start, options.seeds);
-        let page = format!("differential{}", flag.replace(" --", "-"));
-        origin.record(&page, &format!("{title}, compared with Apache Kafka"), &command, &report.totals())?;
+        origin.record_check(title, &command, &report.totals())?;
     }
     ensure!(
         report.unexplained() == 0,

@@ -41,19 +41,16 @@ pub(super) fn compare(libs: &Path, binary: &Path, origin: Option<&Origin>) -> Re
         if !has_passed {
             failed.push(script);
         }
-        totals.push(vec![
-            format!("[`{script}`](../../xtask/operations/{script}.sh)"),
-            kafka.len().to_string(),
-            known.len().to_string(),
-            unexplained.len().to_string(),
-            if has_passed { "passed" } else { "FAILED" }.into(),
-        ]);
+        totals.push(format!(
+            "[`{script}`](../../xtask/operations/{script}.sh) {} with {} steps and {} known differences.",
+            if has_passed { "passed" } else { "FAILED" },
+            kafka.len(),
+            known.len()
+        ));
     }
 
     if let Some(origin) = origin {
-        let table = results::table(&["Script", "Steps", "Known differences", "Other differences", "Outcome"], totals);
-        let title = "Operations, compared with Apache Kafka";
-        origin.record("differential-operations", title, "compare --operations --record", &table)?;
+        origin.record_check("Operations", "compare --operations --record", &totals.join(" "))?;
     }
     ensure!(
         failed.is_empty(),

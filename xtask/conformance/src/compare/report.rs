@@ -145,24 +145,19 @@ impl Report {
     /// Returns the totals as a Markdown table.
     pub(super) fn totals(&self) -> String {
         let counts = self.counts();
-        let mut rows = vec![
-            ("Requests", counts.requests),
-            ("Batches", counts.batches),
-            ("Known differences", counts.known.values().sum()),
-            ("Unexplained and repeatable", counts.unexplained),
-            ("Unexplained and not repeatable", counts.unrepeated.len() as u64),
-        ];
+        let mut text = format!(
+            "{} requests and {} batches. Differences: {} known, {} unexplained, and {} that did not repeat.",
+            counts.requests,
+            counts.batches,
+            counts.known.values().sum::<u64>(),
+            counts.unexplained,
+            counts.unrepeated.len()
+        );
         if !counts.verdicts.is_empty() {
-            let [allowed, denied] = [0, 1].map(|at| counts.verdicts.values().map(|counts| counts[at]).sum());
-            rows.extend([
-                ("Users' requests that Kafka allowed", allowed),
-                ("Those that it denied, at least in part", denied),
-            ]);
+            let [allowed, denied]: [u64; 2] = [0, 1].map(|at| counts.verdicts.values().map(|counts| counts[at]).sum());
+            text += &format!(" Kafka allowed {allowed} of the users' requests, and denied {denied} at least in part.");
         }
-        xtask::results::table(
-            &["", "Count"],
-            rows.iter().map(|(name, count)| vec![(*name).to_owned(), count.to_string()]),
-        )
+        text
     }
 
     pub(super) fn print(&self, took: Duration, as_json: bool) {
