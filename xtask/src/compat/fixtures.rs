@@ -32,6 +32,8 @@ pub(super) const FIXTURES: [(&str, &str, Recorder); 15] = [
     (EXAMPLES, "0.1.0", Manual),
 ];
 
+const EARLIER_CHANGELOG: &str = "docs/operate/changelog-0.1-to-0.6.md";
+
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Recorder {
     Lessons,
@@ -43,7 +45,8 @@ pub(super) enum Recorder {
 
 /// Fails if a release has no fixtures. Every version in the changelog is a release, except the one in development.
 pub(super) fn check(root: &Path, in_development: &str) -> Result<()> {
-    let changelog = std::fs::read_to_string(root.join("CHANGELOG.md"))?;
+    let changelog = std::fs::read_to_string(root.join("CHANGELOG.md"))?
+        + &std::fs::read_to_string(root.join(EARLIER_CHANGELOG))?;
     let recorded = std::fs::read_to_string(root.join(RECORDED))?;
     // The changelog lists the newest version first.
     let mut versions: Vec<&str> = changelog.lines().filter_map(|line| line.strip_prefix("## ")).collect();
@@ -75,7 +78,8 @@ mod tests {
             std::fs::create_dir_all(root.path().join(path).parent().unwrap()).unwrap();
             std::fs::write(root.path().join(path), text).unwrap();
         };
-        write("CHANGELOG.md", "## 0.2.0\n### Added\n## 0.1.0\n");
+        write("CHANGELOG.md", "## 0.2.0\n### Added\n");
+        write(EARLIER_CHANGELOG, "## 0.1.0\n");
         write(RECORDED, "0.1.0\n");
         for (path, ..) in FIXTURES.iter().filter(|(_, since, _)| *since == "0.1.0") {
             write(&path.replace("{}", "0.1.0"), "");
@@ -83,7 +87,7 @@ mod tests {
         check(root.path(), "0.2.0").unwrap();
         assert!(check(root.path(), "0.3.0").unwrap_err().to_string().contains("must begin with"));
 
-        write("CHANGELOG.md", "## 0.3.0\n## 0.2.0\n## 0.1.0\n");
+        write("CHANGELOG.md", "## 0.3.0\n## 0.2.0\n");
         let error = check(root.path(), "0.3.0").unwrap_err().to_string();
         for part in ["kept/0.2.0.tar.gz", "0.2.0-storage.json", "0.2.0-file.json", "leader-0.2.0", "names of 0.2.0"] {
             assert!(error.contains(part), "{error}");
@@ -95,7 +99,8 @@ mod tests {
         let error = check(root.path(), "0.3.0").unwrap_err().to_string();
         assert!(error.contains("released/0.2.0.md") && !error.contains("released/0.1.0.md"), "{error}");
 
-        write("CHANGELOG.md", "## 0.7.0\n## 0.6.0\n## 0.5.0\n## 0.4.0\n");
+        write("CHANGELOG.md", "## 0.7.0\n");
+        write(EARLIER_CHANGELOG, "## 0.6.0\n## 0.5.0\n## 0.4.0\n");
         let error = check(root.path(), "0.7.0").unwrap_err().to_string();
         for file in ["{}-links.txt", "{}-embedded.txt", "{}-plain-pages.txt", "{}-search.json", "directed-{}.tar.gz"] {
             let is_demanded = |version| error.contains(&file.replace("{}", version));
