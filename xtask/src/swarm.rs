@@ -45,8 +45,8 @@ const FAILED_SEEDS: &str = "xtask/failed-seeds.txt";
 /// The number of seeds in a campaign, unless `--seeds` or `--fresh` is given.
 const CAMPAIGN_SEEDS: u64 = 100_000;
 /// The introduction of the recorded results.
-const EXEMPTIONS: &str = "An exemption is a check that a seed waives, because an injected fault or an operator's action \
-    voids that guarantee.\nOne seed can have several. [The list](../../core/sim/src/sim/check/exemption.rs) gives the \
+const EXEMPTIONS: &str = "An exemption is a check that a seed waives, as when Kafka too makes no guarantee after its \
+    faults.\nOne seed can have several. [The list](../../core/sim/src/sim/check/exemption.rs) gives the \
     cause of each.";
 
 pub(crate) fn swarm(args: &[String]) -> Result<()> {

@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 use xtask::{
-    results::{self, Origin},
+    results::Origin,
     tools::print_status,
 };
 
