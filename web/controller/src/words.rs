@@ -27,7 +27,7 @@ const WAITS: &str =
     "wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// The names of the web console's commands, separated by whitespace. They are used for tab completion.
-pub(crate) const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-repair disk-replace move-replica cut slow reset heal restart-producer add-broker add-consumer another-consumer remove-consumer consumer \
+pub(crate) const VERBS: &str = "kill stop start pause resume power-loss flush lose-rack slow-disk disk-full disk-free disk-fail disk-repair disk-replace move-replica cut slow reset heal restart-producer add-broker add-consumer another-consumer remove-consumer consumer \
                          new-controller add-controller remove-controller format-controller \
                          remote-storage produce producer hold-markers release-markers configure load topics create-topic admin play wait until help";
 

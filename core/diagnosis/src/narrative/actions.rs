@@ -36,6 +36,7 @@ impl Narratives {
             | Action::CreateTopic { .. }
             | Action::Load { .. }
             | Action::SlowDisk { .. }
+            | Action::Flush { .. }
             | Action::FailSync { .. }
             | Action::DamageFiles { .. }
             | Action::RemoveLog { .. }

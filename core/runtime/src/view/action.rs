@@ -234,4 +234,8 @@ pub enum Action {
     RestartProducer {
         producer: NodeId,
     },
+    /// Writes a node's page cache to its disk, as the operating system does after a while.
+    Flush {
+        node: NodeId,
+    },
 }

@@ -19,6 +19,7 @@ mod network;
 mod node;
 mod observed;
 mod outcome;
+mod page_cache;
 mod paths;
 mod perform;
 mod process;
@@ -43,6 +44,7 @@ pub use action::{
 pub use history::History;
 use lab_runtime::trace::Event;
 pub use outcome::{MEASURES, Measure, Outcome};
+pub use page_cache::StoredRecord;
 pub use scenario::{
     Choice, Draft, GroupSpec, Line, Load, Scenario, ScenarioError, TopicSpec, Traffic, broker_endpoint, scenarios,
     settings, write,

@@ -47,6 +47,7 @@ impl World {
         match action {
             Action::Kill { node } => self.kill(*node, false),
             Action::PowerLoss { node } => self.kill(*node, true),
+            Action::Flush { node } => self.flush(*node),
             Action::LoseRack { rack } => self.lose_rack(rack),
             Action::AddBroker { rack } => self.add_broker(rack.as_deref()),
             Action::NewController => self.new_controller().and_then(|id| self.start(id)),

@@ -174,6 +174,7 @@ mod tests {
             Action::Reset { a, b },
             Action::Type { line: "kafka-topics --list".into() },
             Action::SlowDisk { node: a, ms: 250 },
+            Action::Flush { node: a },
             Action::Repeat { node: b, api_key: 8, back: 3 },
             admin(AdminCommand::DeleteTopic { topic: topic.clone() }),
             admin(AdminCommand::Grow { topic: topic.clone(), partitions: 6 }),

@@ -8,7 +8,7 @@ use lab_sim::sim::{Scenario, World, parse_action, print_action, read_action, rea
 const KINDS: &str = "kill:1 stop:1101 start:1001 pause:1201 resume:1301 power-loss:101 lose-rack:TEXT add-broker \
     add-broker:TEXT new-controller add-controller:104 remove-controller:104 format-controller:104 cut:1:1001 \
     cut:1101:2:one-way slow:1:2:1001 heal heal:1:1101 reset:1:2 disk-full:1 disk-free:1 disk-fail:1 disk-replace:1 \
-    slow-disk:1:1101 repeat:1:8:3 produce::TEXT:::TEXT produce:1001:orders:2:=TEXT:TEXT load::TEXT:5:100:10 \
+    flush:1 slow-disk:1:1101 repeat:1:8:3 produce::TEXT:::TEXT produce:1001:orders:2:=TEXT:TEXT load::TEXT:5:100:10 \
     load::orders:5:7:0 load:1001:TEXT:5:100:10 add-consumer add-consumer:1101 another-consumer:1101 \
     remove-consumer:1101 consumer:1101:seek:aTEXT-0:end consumer:1101:processing:5 configure:1201:TEXT:TEXT \
     configure:1201:steps:TEXT admin:config:TEXT:TEXT:TEXT admin:reassign:orders-0:3,1 admin:reassign:orders-0:7,7 \

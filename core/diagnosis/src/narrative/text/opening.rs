@@ -190,6 +190,7 @@ impl NarrativeWriter<'_> {
                 ConsumerCommand::ResumePartition { partition } => (consumer, "made", format!(" resume {partition}")),
             },
             Action::SlowDisk { node, ms } => (node, "slowed each fsync of", format!(" by {ms} ms")),
+            Action::Flush { node } => (node, "wrote the page cache of", " to disk".into()),
             Action::FailSync { node, .. } => (node, "made an fsync of", " fail".into()),
             Action::RemoveLog { node, partition, .. } => (node, "removed a log of", format!(": {partition}")),
             Action::DamageFiles { node, pattern: path, .. } | Action::ChangePath { node, path, .. } => {

@@ -3,7 +3,7 @@
 /// The forms of each action. ` · ` separates those on one line, and `: ` begins a remark.
 pub const ACTION_HELP: &str = "\
 kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose-rack RACK · slow-disk ID MS · disk-full ID · disk-free ID
-disk-fail ID: the broker halts · disk-replace ID: it gets an empty disk, which its next start refills
+flush ID: write its page cache to disk · disk-fail ID: the broker halts · disk-replace ID: it gets an empty disk, which its next start refills
 disk-fail|disk-repair|disk-replace|disk-full|disk-free ID DIRECTORY · move-replica ID TOPIC-N DIRECTORY: in a scenario with disks
 remote-storage cut|fail|lose-responses|heal · remote-storage slow MS: in a scenario with remote-storage
 cut A B [--one-way] · slow A B MS · reset A B · heal [A B]
