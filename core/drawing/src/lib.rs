@@ -9,6 +9,7 @@
 #![forbid(unsafe_code)]
 
 mod block;
+pub mod board;
 pub mod callouts;
 pub mod check;
 mod drawing;
