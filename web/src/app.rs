@@ -18,12 +18,14 @@ use crate::{
         frames::Frames,
         hooks::{use_fragment, use_keys, use_title},
         route::{
-            Browse, Document, SANDBOX, Section, release_notice, split_partition, split_release, with_current_names,
+            Browse, CampaignPlace, Document, SANDBOX, Section, release_notice, split_partition, split_release,
+            with_current_names,
         },
     },
     pages::{
         bridge,
         browse::BrowsePage,
+        campaign::CampaignPage,
         frame::Frame,
         home::Home,
         interview::InterviewPage,
@@ -62,6 +64,9 @@ pub(crate) fn App() -> Html {
     });
     if let Some(document) = Document::of(&address) {
         return html! { <WithoutCluster address={address.clone()}><DocumentPage {document} /></WithoutCluster> };
+    }
+    if let Some(place) = CampaignPlace::of(&address) {
+        return html! { <WithoutCluster address={address.clone()}><CampaignPage {place} /></WithoutCluster> };
     }
     if let Some(place) = Browse::of(&address) {
         return html! { <WithoutCluster address={address.clone()}><Title text={place.title()} /><BrowsePage {place} /></WithoutCluster> };

@@ -8,8 +8,6 @@ const CONTROLS: &str = "[...document.querySelectorAll('a[href], button, input, s
 const LEADER: &str = "document.querySelector('[role=group][aria-label=\"Partition orders-0\"]').dataset.leader";
 const HEALTH: &str = "document.querySelector('[role=status][aria-label=\"Cluster health\"]').innerText";
 const STEPS: &str = "document.querySelector('.hm-steps[aria-live]').textContent";
-const CAN_KILL: &str = "(it => it.textContent === 'Kill the leader' && !it.ariaDisabled)\
-    (document.querySelector('.hm-action .is-primary'))";
 
 async fn wait_for_the_result(page: &Page) -> String {
     let steps = page.until("the result", STEPS, |text| text.as_str().is_some_and(|it| it.contains("took over"))).await;
@@ -46,13 +44,10 @@ async fn killing_the_leader_shows_the_outage_and_the_election() {
     assert_eq!(page.activity().await, "", "playback pauses at the result");
     assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
-    page.press_button("Break it again").await;
-    page.until("broker 1 to rejoin the ISR", CAN_KILL, |can_kill| can_kill == true).await;
-    page.press_button("Kill the leader").await;
-    let steps = wait_for_the_result(&page).await;
-    assert!(steps.contains(&format!("You killed broker {leader}")), "{steps}");
-    page.press_button("Start the course").await;
-    page.until("a lesson", "location.hash", |hash| hash.as_str().is_some_and(|it| it.starts_with("#lesson="))).await;
+    let course = page.find("link", "Start the course").await.call("function () { return this.hash }").await;
+    assert!(course.as_str().is_some_and(|it| it.starts_with("#lesson=")), "{course}");
+    page.press_button("Now lose a record").await;
+    page.find("button", "Drop the order").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

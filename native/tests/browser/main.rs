@@ -14,6 +14,7 @@ mod authoring;
 mod beginner;
 mod breaking;
 mod build;
+mod campaign;
 mod challenges;
 mod console;
 mod contract;

@@ -70,11 +70,14 @@ impl Subject {
     }
 
     async fn save(self) {
+        self.save_sized(SIZE).await;
+    }
+
+    async fn save_sized(self, (width, height): (u32, u32)) {
         self.page.eval("document.activeElement.blur()").await;
         self.page.wait_until_idle().await;
         let pixels = Vec::from_iter(Image::decode(&self.page.png().await).pixels());
 
-        let (width, height) = SIZE;
         crate::write(&self.file, width, height, &pixels);
         self.page.close().await;
     }
@@ -105,6 +108,19 @@ async fn quiz() {
     subject.page.press_button("Quiz me").await;
     subject.page.find("form", "Question").await;
     subject.save().await;
+}
+
+/// The picture is also the campaign's preview card on the static site, so it has the size of a card.
+#[tokio::test]
+async fn lose_a_record() {
+    let Some(subject) = Subject::open("lose-a-record", Server::serve, "lose=3").await else { return };
+    subject
+        .page
+        .emulate_display(1200, 630, &[("prefers-color-scheme", "light"), ("prefers-reduced-motion", "reduce")])
+        .await;
+    subject.page.press_button("Next").await;
+    subject.shows("still on the wire").await;
+    subject.save_sized((1200, 630)).await;
 }
 
 #[tokio::test]

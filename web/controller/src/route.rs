@@ -7,6 +7,8 @@
 //! - `#lesson=NAME`: A lesson on the simulator. Append `&step=STEP` to open a step, with the earlier ones already
 //!   performed.
 //! - `#live&lesson=NAME`: A lesson on real brokers, which the page of `kafka-lab up` starts for it.
+//! - `#lose`, `#lose=N`, `#lose=levels`: Lose a record: the first level that you have not won, level N, or the list of
+//!   levels. Append `&moves=N` to a level to challenge a friend.
 //! - `#challenges`, `#challenge=NAME`: The challenges, or one of them.
 //! - `#report`: The report of `chaos` that you have opened.
 //! - `#interview`, `#question=LESSON/NAME`: Interview practice, or one question.
@@ -56,6 +58,9 @@ pub const SANDBOX: &str = "sandbox";
 pub const BREAK: &str = "#break";
 pub const FINDINGS: &str = "#break=findings";
 
+/// The address of the campaign "Lose a record".
+pub const CAMPAIGN: &str = "#lose";
+
 /// This release, which a shared link names after `&release=`.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
@@ -77,7 +82,7 @@ impl Section {
         let address = address.trim_start_matches('#');
         match address.split_once('=').map_or(address, |(name, _)| name) {
             "" if address.is_empty() => Self::Home,
-            "course" | "lesson" | "live&lesson" | "challenges" | "challenge" | "report" => Self::Course,
+            "course" | "lesson" | "live&lesson" | "challenges" | "challenge" | "report" | "lose" => Self::Course,
             "interview" | "question" | "review" | "design" => Self::Interview,
             "handbook" => Self::Handbook,
             "live" | "topics" | "topic" | "groups" | "group" | "schemas" => Self::Live,
@@ -111,6 +116,42 @@ impl Document {
             ("design", name) => Some(Self::Design(name.into())),
             ("handbook", place) => Some(Self::Handbook(place.into())),
             _ => None,
+        }
+    }
+}
+
+/// A page of the campaign "Lose a record".
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CampaignPlace {
+    /// The first level that the player has not won.
+    Next,
+    /// A level, counted from 1. In a challenge, `moves` is the number with which the sender has won it.
+    Level {
+        number: usize,
+        moves: Option<usize>,
+    },
+    Levels,
+}
+
+impl CampaignPlace {
+    pub fn of(address: &str) -> Option<Self> {
+        let rest = address.strip_prefix(CAMPAIGN)?;
+        if rest.is_empty() {
+            return Some(Self::Next);
+        }
+        let mut parts = rest.strip_prefix('=')?.split('&');
+        let positive = |text: &str| text.parse().ok().filter(|number| (1..100).contains(number));
+        let number = parts.next().and_then(positive);
+        let moves = parts.find_map(|part| positive(part.strip_prefix("moves=")?));
+        Some(number.map_or(Self::Levels, |number| Self::Level { number, moves }))
+    }
+
+    pub fn address(self) -> String {
+        match self {
+            Self::Next => CAMPAIGN.into(),
+            Self::Level { number, moves: None } => format!("{CAMPAIGN}={number}"),
+            Self::Level { number, moves: Some(moves) } => format!("{CAMPAIGN}={number}&moves={moves}"),
+            Self::Levels => format!("{CAMPAIGN}=levels"),
         }
     }
 }
@@ -332,6 +373,17 @@ mod tests {
         assert_eq!(Browse::of("#group=100%"), Some(Browse::Groups(Some("100%".into()))));
         assert_eq!(Browse::of("#group=100%%20x"), Some(Browse::Groups(Some("100%%20x".into()))));
         assert_eq!(Browse::of("#topical"), None);
+    }
+
+    #[test]
+    fn a_damaged_address_of_the_campaign_opens_what_it_can() {
+        let challenge = CampaignPlace::Level { number: 3, moves: Some(2) };
+        for place in [CampaignPlace::Next, CampaignPlace::Levels, challenge] {
+            assert_eq!(CampaignPlace::of(&place.address()), Some(place));
+        }
+        assert_eq!(CampaignPlace::of("#lose=3&moves=x"), Some(CampaignPlace::Level { number: 3, moves: None }));
+        assert_eq!(CampaignPlace::of("#lose=0"), Some(CampaignPlace::Levels));
+        assert_eq!(CampaignPlace::of("#loser"), None);
     }
 
     #[test]

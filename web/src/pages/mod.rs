@@ -3,6 +3,7 @@
 pub(crate) mod breaking;
 pub(crate) mod bridge;
 pub(crate) mod browse;
+pub(crate) mod campaign;
 pub(crate) mod challenge;
 pub(crate) mod design;
 pub(crate) mod embed;

@@ -9,6 +9,8 @@ use crate::capture::{CARD, Page, Sizes};
 
 /// The scene on the preview card of the home page, and of each page that has no scene of its own.
 pub(super) const HOME_CARD: &str = "isr/shrink";
+/// The picture of the manual that is the preview card of "Lose a record". It has the size of a card.
+pub(super) const CAMPAIGN_CARD: &str = "lose-a-record";
 /// Search engines cut a longer description off.
 const MAX_DESCRIPTION_CHARS: usize = 200;
 const NAVIGATION: [(&str, &str); 6] = [
@@ -78,6 +80,13 @@ impl<'a> Site<'a> {
             "<p><a href=\"contents/\">Read the lessons, interview answers and error guides as plain pages</a></p>";
         let index = insert(index, "</head>", &preview)?;
         insert(&index, "<div class=\"hm-loading\">", link)
+    }
+
+    /// Returns the `document` to which a challenge of "Lose a record" links, with its preview card.
+    pub(super) fn campaign(&self, document: &str) -> Result<String> {
+        let title = between(document, "<title>", "</title>").context("no title")?;
+        let description = between(document, "<meta name=\"description\" content=\"", "\"").context("no description")?;
+        insert(document, "</head>", &self.preview("lose.html", title, description, CAMPAIGN_CARD))
     }
 
     /// Returns the embedded view's `document` with the list of the pictures that it can show until it is started.

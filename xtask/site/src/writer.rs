@@ -81,6 +81,9 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
     sh.write_file(directory.join("plain.css"), styles.collect::<Result<String, _>>()?)?;
     sh.write_file(directory.join("index.html"), site.home(&index)?)?;
     sh.write_file(directory.join("embed.html"), site.embed(&embed)?)?;
+    sh.write_file(directory.join("lose.html"), site.campaign(&page::read(&xtask::root().join("static/lose.html"))?)?)?;
+    let card = format!("pictures/{}.png", document::CAMPAIGN_CARD);
+    sh.copy_file(xtask::root().join("docs").join(&card), directory.join(&card))?;
     match url {
         Some(url) => {
             sh.write_file(directory.join("sitemap.xml"), document::sitemap(url, &pages))?;

@@ -19,7 +19,7 @@ const ORDERS: [(&str, &str); 4] = [
          views/widgets views/drawing/wires views/drawing/blocks views/motion views/drawing \
          views/charts views/scene views/cluster views/timeline views/console views/inspector views/quiz \
          views/lesson views/build views/verdict \
-         pages/design pages/breaking pages/challenge pages/site pages/live_lesson pages/home pages/frame pages/interview pages/keys \
+         pages/design pages/breaking pages/campaign pages/challenge pages/site pages/live_lesson pages/home pages/frame pages/interview pages/keys \
          pages/shell pages/sandbox pages/browse pages/bridge pages/embed pages/plain app embedded main",
     ),
     (

@@ -78,6 +78,18 @@ mod tests {
     }
 
     #[test]
+    fn an_import_keeps_the_fewest_moves_of_each_level() {
+        let with_wins = |wins: [(&str, usize); 2]| {
+            let mut saved = SavedProgress::default();
+            wins.into_iter().for_each(|(level, moves)| saved.note_win(level, moves));
+            saved
+        };
+        let mut known = with_wins([("early-ok", 2), ("only-copy", 2)]);
+        known.add(SavedProgress::from_file(&with_wins([("early-ok", 3), ("only-copy", 1)]).to_file()).unwrap().0);
+        assert_eq!(known.campaign, with_wins([("early-ok", 2), ("only-copy", 1)]).campaign);
+    }
+
+    #[test]
     fn a_file_brings_back_what_was_written() {
         let saved = saved("keys", LessonProgress { step: 2, passed: true, is_only_solved: false }, 5.0);
         assert_eq!(SavedProgress::from_file(&saved.to_file()), Ok((saved, Vec::new())));

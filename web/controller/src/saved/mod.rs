@@ -53,6 +53,9 @@ pub struct SavedProgress {
     /// The names of the challenges that the learner has solved.
     #[serde(skip_serializing_if = "SortedSet::is_empty")]
     pub challenges: SortedSet<String>,
+    /// The fewest moves with which the learner has won each level of "Lose a record", by the level's name.
+    #[serde(skip_serializing_if = "SortedMap::is_empty")]
+    pub campaign: SortedMap<String, usize>,
     /// The name of the learning path that the learner chose.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
@@ -157,6 +160,9 @@ impl SavedProgress {
         }
         self.tested_out.extend(other.tested_out);
         self.challenges.extend(other.challenges);
+        for (level, moves) in other.campaign {
+            self.note_win(&level, moves);
+        }
         self.path = self.path.take().or(other.path);
         // Either side may have dropped an answer's details.
         let is_known = |answer: &Answer| {
@@ -197,8 +203,12 @@ impl SavedProgress {
             0 => String::new(),
             solved => format!(", {} solved", count(solved, "challenge")),
         };
+        let won = match self.campaign.len() {
+            0 => String::new(),
+            won => format!(", {} won", count(won, "level")),
+        };
         format!(
-            "{} done, {} started, {}{solved}",
+            "{} done, {} started, {}{solved}{won}",
             count(passed, "lesson"),
             self.lessons.len() - passed,
             count(self.answers.len(), "answer")
@@ -212,6 +222,12 @@ impl SavedProgress {
         let before = *taken;
         *taken = before.merged(now);
         *taken != before || before == LessonProgress::default()
+    }
+
+    /// Records a win of the campaign's `level`, unless an earlier one took fewer `moves`.
+    pub fn note_win(&mut self, level: &str, moves: usize) {
+        let fewest = self.campaign.entry(level.into()).or_insert(moves);
+        *fewest = moves.min(*fewest);
     }
 
     pub fn has_passed(&self, lesson: &str) -> bool {

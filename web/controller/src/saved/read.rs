@@ -41,6 +41,10 @@ impl SavedProgress {
                     saved.challenges =
                         reader.whole(&name, text, |all: &SortedSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
                 }
+                ("campaign", text) => {
+                    let is_valid = |all: &SortedMap<String, usize>| all.values().all(|moves| *moves <= MAX_COUNT);
+                    saved.campaign = reader.whole(&name, text, is_valid).unwrap_or_default();
+                }
                 ("path", text) => saved.path = reader.whole(&name, text, |path: &String| path.len() <= MAX_COUNT),
                 ("began_on_core", text) => saved.began_on_core = reader.whole(&name, text, |_| true) == Some(true),
                 ("sitting", text) => saved.attempt = reader.whole(&name, text, is_valid_attempt),

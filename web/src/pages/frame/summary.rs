@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     base::{icon::Glyph, route::BREAK},
-    pages::breaking,
+    pages::{breaking, campaign},
     state::{
         challenge,
         context::use_lab,
@@ -85,6 +85,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             { for challenge::after_lesson(&lesson.name).map(|listing| html! {
                 <a class="ui-quiet ls-challenge" href={listing.address()}><Glyph name="app" />{ format!("Challenge: {}", listing.title) }</a>
             }) }
+            { campaign::link_from(&lesson.name) }
             if breaking::LESSONS.contains(&lesson.name.as_str()) {
                 <a class="ui-quiet ls-challenge" href={BREAK}><Glyph name="bolt" />{ format!("{}: try it on your own configuration", breaking::TITLE) }</a>
             }

@@ -7,8 +7,7 @@ use lab_picture::{
     activity::Channel::{Acknowledge, FromController, Handover, Replicate, ToController, Write},
     frame::{Focus, Timers},
 };
-use lab_runtime::view::{Action, ClusterView, PartitionView, ProcessState};
-use web_sys::HtmlElement;
+use lab_runtime::view::{Action, ClusterView, PartitionView};
 use yew::prelude::*;
 
 use super::{
@@ -18,12 +17,12 @@ use super::{
     steps::{self, catching_up},
 };
 use crate::{
-    base::icon::Glyph,
+    base::{icon::Glyph, location, route::CAMPAIGN},
     state::{
         context::use_lab,
-        lab::{Lab, PlaybackCommand, SandboxCommand, Snapshot},
+        lab::{PlaybackCommand, SandboxCommand, Snapshot},
         model::{self, runs},
-        saved::{SavedProgress, use_saved_progress},
+        saved::use_saved_progress,
     },
     views::{
         motion::{pace_label, use_focus},
@@ -59,7 +58,6 @@ pub(super) struct NarrationProps {
 pub(super) fn Narration(props: &NarrationProps) -> Html {
     let lab = use_lab();
     let saved = use_saved_progress();
-    let main_ref = use_node_ref();
     let followed = use_mut_ref(|| None::<Failover>);
     let snapshot = &props.snapshot;
     let view: &ClusterView = &snapshot.view;
@@ -95,21 +93,9 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
             lab.send(SandboxCommand::ActAndPlay(action.clone()));
         }
     });
-    let again = Callback::from({
-        let lab = lab.clone();
-        let followed = Rc::clone(&followed);
-        let main_ref = main_ref.clone();
-        move |_: MouseEvent| {
-            *followed.borrow_mut() = None;
-            restart_brokers(&lab);
-            // The pressed button is about to disappear, and would take the keyboard focus with it.
-            if let Some(button) = main_ref.cast::<HtmlElement>() {
-                let _ = button.focus();
-            }
-        }
-    });
     let toggle = Callback::from(move |_: MouseEvent| lab.send(PlaybackCommand::Toggle));
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
+    let (course, course_title, _) = next_stop(&saved);
     let failover = followed.borrow();
     let stage = FailoverPicture {
         view,
@@ -128,35 +114,23 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
             { stage.draw(snapshot, &onact) }
             <div class="hm-steps" aria-live="polite">{ steps::draw(&stage) }{ (phase == Phase::Ended).then(settings_note) }</div>
             <div class="hm-action">
-                { main_button(&stage, &saved, &onact, &main_ref) }
-                if phase == Phase::Ended { <button class="ui-quiet" onclick={again}><Glyph name="replay" />{ "Break it again" }</button> }
+                { main_button(&stage, &onact) }
+                if phase == Phase::Ended { <a class="ui-quiet" href={course.clone()}>{ course_title }</a> }
                 if phase != Phase::Ended || snapshot.playing {
                     <button class="ui-icon" aria-label={label} title={label} onclick={toggle}><Glyph name={glyph} /></button>
                     { pace_label(snapshot) }
                 }
-                if phase != Phase::Ended { <a class="ui-quiet hm-course" href={next_stop(&saved).0}>{ "Go to the course" }</a> }
+                if phase == Phase::Running { <a class="ui-quiet" href={CAMPAIGN}><Glyph name="bolt" />{ format!("Play “{}”", lab_campaign::TITLE) }</a> }
+                if phase != Phase::Ended { <a class="ui-quiet hm-course" href={course}>{ "Go to the course" }</a> }
             </div>
             if phase == Phase::Running { { real_code_note() } }
         </div>
     }
 }
 
-fn restart_brokers(lab: &Lab) {
-    let view = lab.view();
-    for (node, _) in model::brokers(&view).filter(|(node, _)| node.process == ProcessState::Down) {
-        lab.send(SandboxCommand::Act(Action::Start { node: node.id }));
-    }
-    lab.send(PlaybackCommand::Play);
-}
-
 /// Renders the main button. It is one element in all phases, so that it keeps the keyboard focus. During the failover
 /// it does nothing, so that a double click cannot leave the page.
-fn main_button(
-    stage: &FailoverPicture<'_>,
-    saved: &SavedProgress,
-    onact: &Callback<Action>,
-    node_ref: &NodeRef,
-) -> Html {
+fn main_button(stage: &FailoverPicture<'_>, onact: &Callback<Action>) -> Html {
     let (content, onclick) = match Phase::of(stage.failover) {
         Phase::Running => {
             let node = NodeId(stage.partition.leader);
@@ -166,12 +140,11 @@ fn main_button(
         }
         Phase::Outage | Phase::Elected => (html! { <><Glyph name="timer" />{ "Failing over …" }</> }, None),
         Phase::Ended => {
-            let (address, title, _) = next_stop(saved);
-            let open = Callback::from(move |_: MouseEvent| drop(gloo::utils::window().location().set_hash(&address)));
-            (html! { <>{ title }<Glyph name="arrow" /></> }, Some(open))
+            let open = Callback::from(|_: MouseEvent| location::go(CAMPAIGN));
+            (html! { <>{ "Now lose a record" }<Glyph name="arrow" /></> }, Some(open))
         }
     };
     let disabled = onclick.is_none().then_some("true");
     let onclick = onclick.unwrap_or_default();
-    html! { <button class="ui-button is-primary" ref={node_ref.clone()} aria-disabled={disabled} {onclick}>{ content }</button> }
+    html! { <button class="ui-button is-primary" aria-disabled={disabled} {onclick}>{ content }</button> }
 }

@@ -11,6 +11,7 @@ use super::{counted, lesson_address, search::SearchField, show_top};
 use crate::base::route::PROGRESS;
 use crate::{
     base::icon::Glyph,
+    pages::campaign,
     state::{
         challenge::{self, Listing},
         path::{self, Stop},
@@ -92,6 +93,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
                 </p>
             }
             { body }
+            if own.is_none() { { campaign::offer(&saved) } }
             if let Some(path) = shown { { other_paths(path) } }
         </main>
     }

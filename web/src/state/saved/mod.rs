@@ -71,6 +71,12 @@ pub(crate) fn mark_solved(challenge: &str) {
     }
 }
 
+pub(crate) fn mark_won(level: &str, moves: usize) {
+    let mut saved = load();
+    saved.note_win(level, moves);
+    store(&saved);
+}
+
 /// Stores the learning path that the learner follows. `None` is the whole course.
 pub(crate) fn follow_path(path: Option<&str>) {
     // A teacher's page has no choice to store, and must keep the one that was made in the lab at its address.

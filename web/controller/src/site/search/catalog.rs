@@ -14,7 +14,7 @@ use lab_lessons::{
 use crate::route::PROGRESS;
 use crate::{
     challenge,
-    route::{BREAK, SANDBOX, design_address, lesson_address},
+    route::{BREAK, CAMPAIGN, SANDBOX, design_address, lesson_address},
     site::{
         BREAK_OFFER, BREAK_TITLE,
         handbook::{
@@ -161,7 +161,7 @@ pub(crate) fn items(lessons: &[Entry], contents: &Contents, answers: &[Answer]) 
         .chain(listings().iter().map(design))
         .chain(challenge::listings().iter().map(challenge))
         .chain(PRESETS.iter().map(preset))
-        .chain([charts(), break_my_settings(), task_list(), real_cluster(), saving_progress()])
+        .chain([charts(), campaign(), break_my_settings(), task_list(), real_cluster(), saving_progress()])
         .collect()
 }
 
@@ -305,6 +305,11 @@ fn preset(preset: &Preset) -> Item {
         .with(Source::Term, [format!("Sandbox {}", preset.title).as_str()])
         .with(Source::Keyword, [preset.name, "sandbox preset"])
         .with(Source::Context, [preset.claim])
+}
+
+fn campaign() -> Item {
+    Item::new(Kind::Sandbox, lab_campaign::TITLE, lab_campaign::OFFER.into(), CAMPAIGN.into())
+        .with(Source::Keyword, ["game", "puzzle", "campaign", "play"])
 }
 
 fn break_my_settings() -> Item {
