@@ -2,6 +2,7 @@
 
 use std::{
     net::TcpListener,
+    ops::Range,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
 };
@@ -106,8 +107,8 @@ pub fn java(libs: &Path, class: &str) -> Command {
     command
 }
 
-/// An Apache Kafka cluster of combined broker and controller nodes on the loopback interface. The processes are killed
-/// on drop.
+/// An Apache Kafka cluster on the loopback interface, by default of combined broker and controller nodes. The processes
+/// are killed on drop.
 pub struct Peer {
     nodes: Vec<Child>,
     /// The command that started each node, kept so that the node can be restarted.
@@ -124,19 +125,35 @@ impl Peer {
     /// Starts an Apache Kafka cluster of `count` nodes from the jars in `libs`, with `config` added to each
     /// `server.properties`. It does not wait for the nodes to listen.
     pub fn up_with(libs: &Path, count: usize, config: &[(&str, &str)]) -> Result<Self> {
+        Self::start_nodes(libs, count, 0..count, config)
+    }
+
+    /// Like [`Self::up_with`], but the `count` nodes are only brokers, and one further node is the controller.
+    pub fn up_with_own_controller(libs: &Path, count: usize, config: &[(&str, &str)]) -> Result<Self> {
+        Self::start_nodes(libs, count, count..count + 1, config)
+    }
+
+    /// Starts a cluster whose first `count` nodes are brokers, and whose nodes at the indexes `controllers` are voters.
+    fn start_nodes(libs: &Path, count: usize, controllers: Range<usize>, config: &[(&str, &str)]) -> Result<Self> {
         let dir = tempfile::tempdir()?;
-        let ports: Vec<(u16, u16)> = (0..count).map(|_| Ok((free_port()?, free_port()?))).collect::<Result<_>>()?;
-        let voters: Vec<String> =
-            ports.iter().enumerate().map(|(i, (_, c))| format!("{}@127.0.0.1:{c}", i + 1)).collect();
+        let ports: Vec<(u16, u16)> =
+            (0..controllers.end).map(|_| Ok((free_port()?, free_port()?))).collect::<Result<_>>()?;
+        let voters = Vec::from_iter(controllers.clone().map(|i| format!("{}@127.0.0.1:{}", i + 1, ports[i].1)));
         let replicas = count.min(3);
         let id = String::from_utf8(java(libs, "kafka.tools.StorageTool").arg("random-uuid").output()?.stdout)?;
         let (mut nodes, mut commands) = (Vec::new(), Vec::new());
         for (i, (client, controller)) in ports.iter().enumerate() {
             let file = dir.path().join(format!("node{}.properties", i + 1));
+            let for_clients = format!("PLAINTEXT://127.0.0.1:{client}");
+            let for_quorum = format!("CONTROLLER://127.0.0.1:{controller}");
+            let (roles, listeners, advertised) = match (i < count, controllers.contains(&i)) {
+                (true, true) => ("broker,controller", format!("{for_clients},{for_quorum}"), for_clients),
+                (true, false) => ("broker", for_clients.clone(), for_clients),
+                (false, _) => ("controller", for_quorum.clone(), for_quorum),
+            };
             let mut text = format!(
-                "process.roles=broker,controller\nnode.id={}\ncontroller.quorum.voters={}\n\
-                 listeners=PLAINTEXT://127.0.0.1:{client},CONTROLLER://127.0.0.1:{controller}\n\
-                 advertised.listeners=PLAINTEXT://127.0.0.1:{client}\ncontroller.listener.names=CONTROLLER\n\
+                "process.roles={roles}\nnode.id={}\ncontroller.quorum.voters={}\nlisteners={listeners}\n\
+                 advertised.listeners={advertised}\ncontroller.listener.names=CONTROLLER\n\
                  log.dirs={}\noffsets.topic.replication.factor={replicas}\n",
                 i + 1,
                 voters.join(","),
@@ -155,7 +172,8 @@ impl Peer {
             nodes.push(node.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?);
             commands.push(node);
         }
-        let bootstrap = ports.iter().map(|(client, _)| format!("127.0.0.1:{client}")).collect::<Vec<_>>().join(",");
+        let bootstrap =
+            ports[..count].iter().map(|(client, _)| format!("127.0.0.1:{client}")).collect::<Vec<_>>().join(",");
         Ok(Self { nodes, commands, bootstrap, dir })
     }
 

@@ -50,7 +50,7 @@ cargo xtask peers [--kafka] [--record] [--only NAME]...   test 13 client librari
 cargo xtask releases                           run the client commands against Apache Kafka 2.8.2, 3.9.1 and the reference release
 cargo xtask librdkafka [--kafka] [--consumer-protocol] [--full] [--record] [NUMBER]...   run librdkafka's test suite and print the results
 cargo xtask exactly-once [--kafka] [--only NAME]...   run transactional applications while nodes are killed
-cargo xtask findings [NAME]... [--record]      reproduce the harms of weak settings, and their repairs, on Apache Kafka
+cargo xtask findings [--levels] [NAME]... [--record]   reproduce the harms of weak settings, and their repairs, on Apache Kafka
 ";
 
 /// Runs the task that the first of `args` names.

@@ -5,7 +5,10 @@
 //! confluent-kafka clients (`run`). Both use the same three nodes at the same time, so that one fault strikes both
 //! (`plans`). The history checker then counts the records. The weak settings must show the finding's harm, and the
 //! repair must show no harm of any kind.
+//!
+//! With `--levels`, the findings are three levels of "Lose a record" (`levels`), and the repairs are their defences.
 
+mod levels;
 mod plans;
 mod run;
 
@@ -20,13 +23,15 @@ use xtask::{
 };
 
 use self::{
+    levels::LEVELS,
     plans::{FINDINGS, Finding, Stage},
     run::{Harm, Run},
 };
 
 const HELP: &str = "\
-cargo xtask findings [NAME]... [--record]
+cargo xtask findings [--levels] [NAME]... [--record]
 
+  --levels   reproduce levels 3, 4 and 5 of Lose a record instead
   NAME       run only this finding
   --record   replace the page of results in docs/results";
 
@@ -37,7 +42,7 @@ const BROKER_SETTINGS: [(&str, &str); 3] = [
     ("transaction.state.log.num.partitions", "1"),
 ];
 
-const SETUP: &str = "Apache Kafka runs as three combined broker and controller nodes, and the clients are those of \
+const SETUP: &str = "and the clients are those of \
 confluent-kafka (librdkafka). The weak settings and the repair each have a topic with one partition, and one fault strikes \
 both. Settings that are not shown are the recommended ones: three replicas, `min.insync.replicas=2`, `acks=all`, \
 idempotence, `earliest`, `read_committed`, and an offset commit after each record is processed.\n\n\
@@ -45,12 +50,18 @@ A record is blocked if its send failed and it is not in the log. It is lost if i
 or, in a plan with a consumer, was never processed. Each extra copy of a record counts as one duplicate.";
 
 pub(crate) fn findings(args: &[String]) -> Result<()> {
-    let (selected, origin) = read_options(args)?;
+    let (has_levels, args) = match args {
+        [first, rest @ ..] if first == "--levels" => (true, rest),
+        _ => (false, args),
+    };
+    let (selected, origin) = read_options(args, if has_levels { &LEVELS } else { &FINDINGS })?;
     let client = install::python("findings.py")?;
     let libs = peer::jars()?.context("this task needs Java and Maven")?;
 
     interrupt::listen()?;
-    let mut kafka = Peer::up_with(&libs, 3, &BROKER_SETTINGS)?;
+    // The levels stop two brokers at once, which would leave combined nodes without a quorum.
+    let up = if has_levels { Peer::up_with_own_controller } else { Peer::up_with };
+    let mut kafka = up(&libs, 3, &BROKER_SETTINGS)?;
     wait_port(&kafka.bootstrap)?;
 
     let mut rows = Vec::new();
@@ -71,30 +82,43 @@ pub(crate) fn findings(args: &[String]) -> Result<()> {
     let table = results::table(&header.concat(), rows);
     print!("{table}");
     if let Some(origin) = origin {
-        let title = format!("Weak settings and their repairs on Apache Kafka {}", peer::VERSION);
-        let body = format!("{SETUP}\n\n{table}\n## Faults\n\n{}", faults(&selected));
-        origin.record("findings", &title, "findings --record", &body)?;
+        let [page, subject, command, nodes] = match has_levels {
+            true => ["levels", "Levels of Lose a record", "findings --levels --record", "brokers and one controller"],
+            false => [
+                "findings",
+                "Weak settings and their repairs",
+                "findings --record",
+                "combined broker and controller nodes",
+            ],
+        };
+        let title = format!("{subject} on Apache Kafka {}", peer::VERSION);
+        let body =
+            format!("Apache Kafka runs as three {nodes}, {SETUP}\n\n{table}\n## Faults\n\n{}", faults(&selected));
+        origin.record(page, &title, command, &body)?;
     }
     ensure!(failed.is_empty(), "Apache Kafka did not confirm these findings: {}", failed.join(", "));
     Ok(())
 }
 
 /// Returns the selected findings, and the origin of the results if they are to be recorded.
-fn read_options(args: &[String]) -> Result<(Vec<&'static Finding>, Option<Origin>)> {
+fn read_options(args: &[String], all: &'static [Finding]) -> Result<(Vec<&'static Finding>, Option<Origin>)> {
     let mut selected = Vec::new();
     let mut is_recorded = false;
     for arg in args {
-        match FINDINGS.iter().find(|finding| finding.name == arg) {
+        match all.iter().find(|finding| finding.name == arg) {
             Some(finding) if selected.iter().any(|it: &&Finding| it.name == finding.name) => {}
             Some(finding) => selected.push(finding),
             None if arg == "--record" => is_recorded = true,
-            None => bail!("unknown argument {arg}\n{HELP}\n\nThe names are {}.", FINDINGS.map(|it| it.name).join(", ")),
+            None => {
+                let names = Vec::from_iter(all.iter().map(|it| it.name)).join(", ");
+                bail!("unknown argument {arg}\n{HELP}\n\nThe names are {names}.")
+            }
         }
     }
     ensure!(!is_recorded || selected.is_empty(), "--record replaces the results of every finding, so omit the names");
 
     if selected.is_empty() {
-        selected.extend(&FINDINGS);
+        selected.extend(all);
     }
     Ok((selected, is_recorded.then(Origin::now).transpose()?))
 }

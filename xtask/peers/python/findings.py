@@ -11,11 +11,11 @@ from collections.abc import Callable, Iterator
 from functools import cached_property
 from typing import Any
 
-from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
+from confluent_kafka import Consumer, ElectionType, KafkaError, KafkaException, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
 # The recommended settings, which the arguments override. The timeouts are librdkafka's defaults.
-TOPIC = {"replication.factor": "3", "min.insync.replicas": "2"}
+TOPIC = {"replication.factor": "3", "min.insync.replicas": "2", "unclean.leader.election.enable": "false"}
 PRODUCER = {"acks": "all", "enable.idempotence": "true", "delivery.timeout.ms": "300000", "request.timeout.ms": "30000"}
 CONSUMER = {"auto.offset.reset": "earliest", "isolation.level": "read_committed", "enable.auto.commit": "false"}
 
@@ -75,7 +75,7 @@ class Clients:
         """Creates the topic with one partition, which broker 1 leads."""
         wait_until(lambda: len(self.admin.list_topics(timeout=5).brokers) == len(BROKERS))
         replicas = BROKERS[: int(TOPIC["replication.factor"])]
-        config = {"min.insync.replicas": TOPIC["min.insync.replicas"]}
+        config = {key: value for key, value in TOPIC.items() if key != "replication.factor"}
         topic = NewTopic(self.topic, 1, replica_assignment=[replicas], config=config)
         self.admin.create_topics([topic])[self.topic].result()
 
@@ -86,6 +86,16 @@ class Clients:
 
     def await_replicas(self) -> None:
         wait_until(lambda: self._is_in_sync(leaders=BROKERS))
+
+    def elect(self) -> None:
+        """Requests an unclean election, until one of broker 1's followers leads the partition."""
+
+        def is_elected() -> bool:
+            # confluent-kafka 2.16 raises SystemError if this call has a timeout argument.
+            self.admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition(self.topic, 0)]).result()
+            return self.admin.list_topics(timeout=5).topics[self.topic].partitions[0].leader in BROKERS[1:]
+
+        wait_until(is_elected)
 
     def send(self, count: str) -> None:
         self._send(self.producer, int(count))

@@ -9,8 +9,8 @@ use xtask::peer::Peer;
 use super::run::{GROUP, Harm, Run};
 
 /// The indexes of the nodes. The clients create each topic with this leader.
-const LEADER: usize = 0;
-const FOLLOWERS: [usize; 2] = [1, 2];
+pub(super) const LEADER: usize = 0;
+pub(super) const FOLLOWERS: [usize; 2] = [1, 2];
 
 pub(super) struct Finding {
     pub name: &'static str,
@@ -121,7 +121,7 @@ impl Stage<'_> {
     }
 
     /// Sends ten records in each run, and waits until each is acknowledged or has failed.
-    fn write(&mut self) -> Result<()> {
+    pub(super) fn write(&mut self) -> Result<()> {
         self.command("send 10")?;
         self.command("flush")
     }
