@@ -45,8 +45,8 @@ pub(super) enum Recorder {
 
 /// Fails if a release has no fixtures. Every version in the changelog is a release, except the one in development.
 pub(super) fn check(root: &Path, in_development: &str) -> Result<()> {
-    let changelog = std::fs::read_to_string(root.join("CHANGELOG.md"))?
-        + &std::fs::read_to_string(root.join(EARLIER_CHANGELOG))?;
+    let changelog =
+        std::fs::read_to_string(root.join("CHANGELOG.md"))? + &std::fs::read_to_string(root.join(EARLIER_CHANGELOG))?;
     let recorded = std::fs::read_to_string(root.join(RECORDED))?;
     // The changelog lists the newest version first.
     let mut versions: Vec<&str> = changelog.lines().filter_map(|line| line.strip_prefix("## ")).collect();

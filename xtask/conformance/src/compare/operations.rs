@@ -9,10 +9,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
-use xtask::{
-    results::Origin,
-    tools::print_status,
-};
+use xtask::{results::Origin, tools::print_status};
 
 use super::known::{self, Row};
 
