@@ -66,7 +66,7 @@ pub(crate) struct Mentions {
     /// The settings in the question itself, such as `acks=1`. Those of an option are not true yet.
     pub settings: Vec<String>,
     /// The question and its options, in lower case.
-    asked: String,
+    visible: String,
 }
 
 impl Mentions {
@@ -80,8 +80,8 @@ impl Mentions {
         let stem = markdown::unlinked(&format!("{lead} {}", question.stem));
         let options = Vec::from_iter(question.options.iter().map(|it| markdown::unlinked(&it.text))).join(". ");
         let reasons = Vec::from_iter(question.options.iter().map(|it| markdown::unlinked(&it.why))).join(" ");
-        let asked = format!("{stem} {options}.");
-        let all = format!("{asked} {reasons}");
+        let visible = format!("{stem} {options}.");
+        let all = format!("{visible} {reasons}");
 
         let ids = numbers_after(&all, &["broker", "controller", "node"]).into_iter().map(|id| NodeId(id as i32));
         let mut nodes = Vec::from_iter(ids.filter(|id| view.node(*id).is_some()));
@@ -94,9 +94,9 @@ impl Mentions {
 
         let headlines = view.headline();
         let existing = || headlines.iter().map(|it| &it.partition.name);
-        let partitions = words(&asked).filter_map(|word| existing().find(|name| is_partition(word, name)));
+        let partitions = words(&visible).filter_map(|word| existing().find(|name| is_partition(word, name)));
         let is_named = |kind: &str, name: &String| {
-            asked.contains(&format!("`{name}`")) || asked.to_lowercase().contains(&format!("{kind} {name}"))
+            visible.contains(&format!("`{name}`")) || visible.to_lowercase().contains(&format!("{kind} {name}"))
         };
         let topics = existing().filter(|it| it.partition == 0).map(|it| it.topic.to_string());
         let is_setting = |code: &&str| code.contains('=') && !code.contains(' ') || code.starts_with("read_");
@@ -107,12 +107,12 @@ impl Mentions {
             groups: view.groups().into_iter().map(|it| it.id).filter(|id| is_named("group", id)).collect(),
             offsets: [&stem, &options].map(|text| numbers_after(text, &["offset"])),
             settings: distinct(stem.split('`').skip(1).step_by(2).filter(is_setting).map(String::from)),
-            asked: asked.to_lowercase(),
+            visible: visible.to_lowercase(),
         }
     }
 
     fn speaks_of(&self, phrases: &[&str]) -> bool {
-        phrases.iter().any(|phrase| self.asked.contains(phrase))
+        phrases.iter().any(|phrase| self.visible.contains(phrase))
     }
 }
 

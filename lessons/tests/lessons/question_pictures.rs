@@ -105,7 +105,7 @@ fn lay_out(drawn: &DrawnQuestion, size: Size) -> (String, Vec<String>) {
 /// Lists the parts, offsets and settings that the text names, but that are not among the painted `words`.
 fn undrawn(question: &Question, view: &ClusterView, words: &str) -> Vec<String> {
     let options = Vec::from_iter(question.options.iter().map(|it| it.text.as_str())).join(". ");
-    let asked = format!("{} {options}", question.stem);
+    let visible = format!("{} {options}", question.stem);
     let captures = |pattern: &str, text: &str| {
         Vec::from_iter(Regex::new(pattern).unwrap().captures_iter(text).map(|it| it[1].to_lowercase()))
     };
@@ -113,10 +113,11 @@ fn undrawn(question: &Question, view: &ClusterView, words: &str) -> Vec<String> 
     let exists = |id: &String| view.nodes.iter().any(|node| node.id.to_string() == *id);
     let is_client = |name: &String| view.clients.iter().any(|it| it.who().name.to_lowercase() == *name);
     let is_group = |name: &String| view.groups().iter().any(|it| it.id == *name);
-    let mut named = Vec::from_iter(captures(r"(?i)\b(?:broker|controller)s? (\d+)", &asked).into_iter().filter(exists));
-    named.extend(captures(r"\b([A-Z]\d|[B-H])\b", &asked).into_iter().filter(is_client));
-    named.extend(captures(r"([\w.-]+-\d+)", &asked).into_iter().filter(|it| is_topic_or_partition(view, it)));
-    named.extend(captures(r"`([^`]+)`", &asked).into_iter().filter(is_group));
+    let mut named =
+        Vec::from_iter(captures(r"(?i)\b(?:broker|controller)s? (\d+)", &visible).into_iter().filter(exists));
+    named.extend(captures(r"\b([A-Z]\d|[B-H])\b", &visible).into_iter().filter(is_client));
+    named.extend(captures(r"([\w.-]+-\d+)", &visible).into_iter().filter(|it| is_topic_or_partition(view, it)));
+    named.extend(captures(r"`([^`]+)`", &visible).into_iter().filter(is_group));
     named.extend(captures(r"(?i)\boffsets? (\d+)", &question.stem));
     named.extend(captures(r"(?i)\boffsets \d+ to (\d+)", &question.stem));
     // A question about no part of the cluster has no picture.

@@ -172,8 +172,8 @@ impl Quiz {
             None => Proof::Present,
         };
         let origin = origin(backend, preferences.seed);
-        let story = preferences.diagnosis.as_ref().filter(|_| self.history.step().is_some());
-        let opening = story.and_then(|it| it.narratives.last()?.steps.first());
+        let narrative = preferences.diagnosis.as_ref().filter(|_| self.history.step().is_some());
+        let opening = narrative.and_then(|it| it.narratives.last()?.steps.first());
         let lead = opening.map(|step| step.text.clone()).filter(|text| text.starts_with("You "));
         let active = ActiveQuestion { lead, ..ActiveQuestion::generated(ctx, backend, posed, origin) };
         self.stage = QuizStage::Asking(Box::new(active));
