@@ -226,8 +226,8 @@ fn succession(state: &State) -> Vec<Candidate> {
         is_chosen: false,
     };
     let follower = heir(state).filter(|_| !is_decided);
-    let reserve = ["One of the last two in sync, until it restarts (ELR).", "until it restarts"];
-    let last = candidate("The last leader", ["Even if it has lost orders.", "in any case"], &[state.last_leader]);
+    let reserve = ["Recently in sync, and not restarted (ELR).", "recently in sync"];
+    let last = candidate("The last leader", ["Even if it has lost orders.", "whatever it has"], &[state.last_leader]);
     vec![
         candidate("A follower", ["It must be in sync (ISR).", "in sync"], follower.as_slice()),
         candidate("A reserve", reserve, &state.elr),

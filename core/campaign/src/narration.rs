@@ -157,6 +157,9 @@ fn describe(turn: &Turn, fact: Fact) -> String {
         Fact::Rejected if state.lacks_replicas() => {
             "The leader rejects the order while too few brokers are in sync.".into()
         }
+        Fact::Rejected if before.lacks_replicas() => {
+            "Just before, too few brokers were in sync, so the shop's attempt was rejected.".into()
+        }
         Fact::Rejected => "The broker rejects the order, so the shop will retry.".into(),
         Fact::Stored => describe_append(turn),
         Fact::Recognized => {
@@ -231,7 +234,9 @@ fn describe_election(turn: &Turn) -> String {
         Some(ElectionBasis::Unclean) => {
             format!("The leader's data is gone for good, so the owner makes broker {leader} the leader by hand.")
         }
-        Some(ElectionBasis::Elr) => format!("Kafka elects broker {leader}, which has every confirmed order."),
+        Some(ElectionBasis::Elr) => {
+            format!("Kafka elects broker {leader}. It was among the last in sync, so it has every confirmed order.")
+        }
         Some(ElectionBasis::LastKnown) => {
             format!("Kafka elects broker {leader}, **the last leader**, without checking what it has.")
         }

@@ -146,9 +146,9 @@ impl Game {
             None if is_first && self.level.number == 1 => self.level.tip.clone(),
             None if is_first => format!("{} You can win with {}.", self.level.tip, count(self.level.par, "move")),
             None if is_last && can_move => {
-                "Last chance for a move. Finish repairs everything, and checks the result.".into()
+                "Last chance for a move. Finish shows what lasts once the owner has repaired the cluster.".into()
             }
-            None if is_last => "Finish repairs everything, and checks the result.".into(),
+            None if is_last => "Finish shows what lasts once the owner has repaired the cluster.".into(),
             None => String::new(),
         };
 
@@ -168,7 +168,7 @@ impl Game {
 
     fn watching(&self) -> Panel {
         let (mood, heading) = match current(&self.line).setup().is_defended {
-            true => (Mood::Replaying, format!("Your moves again. Defence: {}", self.level.defence.name)),
+            true => (Mood::Replaying, format!("Replay of your moves. Defence: {}", self.level.defence.name)),
             false => (Mood::Repairing, "Time runs on".into()),
         };
         Panel {

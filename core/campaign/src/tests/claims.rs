@@ -95,6 +95,7 @@ const CLUSTER: &[Claim] = &[
     ("sends the order again", |it| !it.now.is_confirmed && it.now.is_on_wire(Cargo::Order)),
     ("rejects the order", |it| !it.has_grown() && !it.now.is_confirmed),
     ("while too few brokers", |it| it.now.isr.len() < it.now.min_insync_replicas),
+    ("too few brokers were in sync", |it| it.before.isr.len() < it.before.min_insync_replicas && !it.has_grown()),
     ("stores the order", |it| it.has_grown()),
     ("stores the order **again**", |it| it.leader().copies() > 1),
     ("holds its OK", |it| !it.now.is_on_wire(Cargo::Ok) && !it.now.is_confirmed),

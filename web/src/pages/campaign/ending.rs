@@ -19,7 +19,7 @@ use crate::{
 
 const CONCLUSION: &str = "Most clusters use the first ten defences, and accept the risk of level 11 rather than flush every write. \
     Can your own service lose a record?";
-const TIMEOUTS: &str = "Every turn ran on simulated brokers. Two timeouts were shortened: `replica.lag.time.max.ms` from 30 to \
+const TIMEOUTS: &str = "Every turn ran the lab's real broker code, on a simulated network and disks. Two timeouts were shortened: `replica.lag.time.max.ms` from 30 to \
     10 seconds, and `session.timeout.ms` from 45 to 6.";
 
 #[derive(Properties, PartialEq)]
