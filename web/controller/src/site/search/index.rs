@@ -334,7 +334,7 @@ mod tests {
             ("cannot connect to the broker in docker", "#lesson=server-properties"),
             ("why is my consumer slow today", "#lesson=lag"),
             ("consumer stuck", "#lesson=lag"),
-            ("cannot connect from docker", "#handbook=errors/connection-to-node-could-not-be-established"),
+            ("cannot connect from docker", "#lesson=server-properties"),
             ("Cannot perform operation after producer has been closed", "#handbook=glossary/closed-producer"),
             ("save progress", "#course=progress"),
         ]);
