@@ -120,7 +120,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
                     <button class="ui-icon" aria-label={label} title={label} onclick={toggle}><Glyph name={glyph} /></button>
                     { pace_label(snapshot) }
                 }
-                if phase == Phase::Running { <a class="ui-quiet" href={CAMPAIGN}><Glyph name="bolt" />{ format!("Play “{}”", lab_campaign::TITLE) }</a> }
+                if phase == Phase::Running { <a class="ui-quiet hm-campaign" href={CAMPAIGN}><Glyph name="bolt" />{ format!("Play “{}”", lab_campaign::TITLE) }</a> }
                 if phase != Phase::Ended { <a class="ui-quiet hm-course" href={course}>{ "Go to the course" }</a> }
             </div>
             if phase == Phase::Running { { real_code_note() } }
