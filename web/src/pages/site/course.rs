@@ -93,8 +93,8 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
                 </p>
             }
             { body }
-            if own.is_none() { { campaign::offer(&saved) } }
             if let Some(path) = shown { { other_paths(path) } }
+            if own.is_none() { { campaign::offer(&saved) } }
         </main>
     }
 }
