@@ -140,7 +140,10 @@ impl Ledger {
                 self.names.insert(r.topic_id, r.name);
             }
             MetadataRecord::RemoveTopic(r) => {
-                self.names.remove(&r.topic_id);
+                // A topic's configs go with it (`ConfigurationControlManager.deleteTopicConfigs`).
+                if let Some(name) = self.names.remove(&r.topic_id) {
+                    self.min_isr.entry(name).or_default().push((offset, None));
+                }
                 self.partitions.retain(|key, _| key.topic_id != r.topic_id);
             }
             MetadataRecord::Partition(r) => {
