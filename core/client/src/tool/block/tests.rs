@@ -95,12 +95,15 @@ fn a_producer_gets_its_records_however_they_are_written() {
         format!("echo \"k:{{\\\"n\\\": 1}}\" > in.txt; echo \"it's; #2\" >> in.txt\n{producer} < ./in.txt"),
         format!("$ {producer}\n>k:{{\"n\": 1}}\n> it's; #2\n>^C"),
         format!("> {producer}\nk:{{\"n\": 1}}\nit's; #2\n^D"),
+        format!("> {producer}\n...\nk:{{\"n\": 1}}\n\nit's; #2\n^C"),
+        format!("{producer}\n>k:{{\"n\": 1}}\n\n>it's; #2"),
     ] {
         assert_eq!(invocation(&text).1, ["k:{\"n\": 1}", "it's; #2"], "{text}");
     }
 
     assert_eq!(invocation(&format!("seq 3 | {producer}")).1, ["1", "2", "3"]);
     assert_eq!(steps(&format!("{producer}\n{LIST}")), [producer, LIST]);
+    assert_eq!(steps(&format!("{producer}\na\n\nkill 1")).len(), 2);
     assert_eq!(steps(&format!("> {producer}\n> a\n> {LIST}"))[1], LIST);
 }
 

@@ -137,7 +137,17 @@ impl<'a> Transcript<'a> {
         };
 
         let mut records = String::new();
-        while let Some(line) = self.next_if(is_record) {
+        loop {
+            // A tutorial puts blank lines and an ellipsis between records. Without prompts, a command may follow those too.
+            let is_gap = |line: &&&str| ["", "..."].contains(&line.trim());
+            let after_gap = self.next + self.lines[self.next..].iter().take_while(is_gap).count();
+            let is_no_command =
+                |line: &str| line.strip_prefix('>').map_or(self.has_prompt, |record| !record.starts_with(' '));
+            if self.lines.get(after_gap).is_some_and(|line| is_record(line) && is_no_command(line)) {
+                self.next = after_gap;
+            }
+
+            let Some(line) = self.next_if(is_record) else { break };
             let record =
                 line.strip_prefix('>').map_or(line, str::trim_start).trim_end_matches("^C").trim_end_matches("^D");
             if !record.is_empty() {
