@@ -162,7 +162,7 @@ fn fragment() -> AttrValue {
 #[derive(Properties, PartialEq)]
 struct ClusterProps {
     address: AttrValue,
-    /// Called when a real cluster that had stopped is running again. Its clock and its events begin anew.
+    /// Called when a real cluster that had stopped is running again. Its clock and its events start again.
     #[prop_or_default]
     onreturn: Callback<()>,
 }

@@ -1,4 +1,4 @@
-//! What is known about the order at one instant. Logs, wires and roles are read from the simulated world, and what only
+//! The state of the order at one instant. Logs, wires and roles are read from the simulated world, and what only
 //! a client knows is folded from its events.
 
 use lab_common::id::{NodeId, TopicPartition};

@@ -10,7 +10,7 @@ pub struct Board {
     pub messages: Vec<Message>,
     /// The moves on offer.
     pub buttons: Vec<Button>,
-    /// What the player has done to a wire or a rack, such as "Dropped".
+    /// The label of a fault on a wire or a rack, such as "Dropped".
     pub marks: Vec<(Spot, &'static str)>,
     /// The line below the board, as Markdown. It has a setting, or Kafka's terms for the board's words.
     pub legend: String,

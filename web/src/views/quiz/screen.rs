@@ -20,7 +20,7 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub(crate) struct QuestionScreenProps {
     pub snapshot: Rc<Snapshot>,
-    /// What the header has after the logo.
+    /// The content of the header, after the logo.
     pub header: Html,
     pub stage: Stage,
     /// The map of the whole cluster, which one press shows in place of the picture.
