@@ -1,7 +1,7 @@
 //! The offsets that groups have committed (`OffsetMetadataManager.Offsets`). Writers see the latest appended state.
 //! Readers see only what all in-sync replicas have, so an offset that a failover could lose is never returned.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, mem};
 
 use lab_common::{
     bug,
@@ -28,14 +28,19 @@ pub struct OffsetAndMetadata {
     pub at: i64,
 }
 
-type GroupOffsets = SortedMap<TopicPartition, OffsetAndMetadata>;
+/// A group's offset for one partition. With both states in one entry, an offset commit touches one map instead of two.
+#[derive(Clone, Debug, Default)]
+struct Versions {
+    latest: Option<OffsetAndMetadata>,
+    committed: Option<OffsetAndMetadata>,
+}
 
 #[derive(Clone, Debug, Default)]
 pub struct Offsets {
-    latest: SortedMap<String, GroupOffsets>,
-    committed: SortedMap<String, GroupOffsets>,
+    /// Has no empty group, and no entry without an offset.
+    groups: SortedMap<String, SortedMap<TopicPartition, Versions>>,
     /// The offset commits and deletions that are in the log but not yet replicated to all in-sync replicas, in log
-    /// order. Each moves to `committed` once the high watermark passes its record.
+    /// order. Each becomes the committed one once the high watermark passes its record.
     pending: VecDeque<Pending>,
     /// The end of the records that an earlier coordinator wrote, if any of them was still pending after the load.
     inherited_to: i64,
@@ -43,7 +48,7 @@ pub struct Offsets {
     transactional: SortedMap<i64, PendingOffsets>,
     /// The group, partition and producer ID of each offset commit in `transactional`.
     unstable: SortedSet<(String, TopicPartition, i64)>,
-    /// Each topic with each group that has an offset for it in `latest`.
+    /// Each topic with each group that has a latest offset for it.
     readers: SortedSet<(String, String)>,
 }
 
@@ -58,19 +63,19 @@ struct Pending {
 impl Offsets {
     /// Applies the offset commit record stored at offset `at` of `__consumer_offsets`. A `value` of `None` is a
     /// tombstone, which deletes the committed offset.
-    pub(crate) fn replay(&mut self, at: i64, key: &OffsetCommitKey, value: Option<&OffsetCommitValue>) {
-        let partition = TopicPartition::new(key.topic.as_str(), key.partition);
+    pub(crate) fn replay(&mut self, at: i64, key: OffsetCommitKey, value: Option<&OffsetCommitValue>) {
+        let partition = TopicPartition::new(key.topic, key.partition);
         let value = value.map(|value| OffsetAndMetadata::of_record(at, value));
         // A tombstone also removes the offset from open transactions (`OffsetMetadataManager.replay`).
         if value.is_none() && !self.transactional.is_empty() {
             self.remove_transactional(&(key.group.clone(), partition.clone()));
         }
-        self.write(Pending { at, group: key.group.clone(), partition, value });
+        self.write(Pending { at, group: key.group, partition, value });
     }
 
     fn write(&mut self, change: Pending) {
         let Pending { group, partition, value, .. } = &change;
-        let had_offset = set(&mut self.latest, group, partition.clone(), value.clone());
+        let had_offset = self.update(group, partition, |it| mem::replace(&mut it.latest, value.clone())).is_some();
         let reader = || (partition.topic.clone(), group.clone());
         if value.is_some() && !had_offset {
             self.readers.insert(reader());
@@ -78,6 +83,28 @@ impl Offsets {
             self.readers.remove(&reader());
         }
         self.pending.push_back(change);
+    }
+
+    /// Applies `change` to an entry, which is created or removed as needed.
+    fn update<T>(&mut self, group: &str, partition: &TopicPartition, change: impl FnOnce(&mut Versions) -> T) -> T {
+        // Most commits replace an offset, and need no copy of the names.
+        let offsets = match self.groups.get_mut(group) {
+            Some(offsets) => offsets,
+            None => self.groups.entry(group.to_owned()).or_default(),
+        };
+        let versions = match offsets.get_mut(partition) {
+            Some(versions) => versions,
+            None => offsets.entry(partition.clone()).or_default(),
+        };
+
+        let result = change(versions);
+        if versions.latest.is_none() && versions.committed.is_none() {
+            offsets.remove(partition);
+            if offsets.is_empty() {
+                self.groups.remove(group);
+            }
+        }
+        result
     }
 
     fn remove_transactional(&mut self, key: &(String, TopicPartition)) {
@@ -163,14 +190,15 @@ impl Offsets {
 
     fn of_topic(&self, group: &str, topic: &str) -> impl Iterator<Item = (&TopicPartition, &OffsetAndMetadata)> {
         let partitions = TopicPartition::new(topic, i32::MIN)..=TopicPartition::new(topic, i32::MAX);
-        self.latest.get(group).map(|offsets| offsets.range(partitions)).into_iter().flatten()
+        let entries = self.groups.get(group).map(|offsets| offsets.range(partitions)).into_iter().flatten();
+        entries.filter_map(|(partition, it)| Some((partition, it.latest.as_ref()?)))
     }
 
     /// Returns the partitions for which `group` has committed an offset. Includes commits that are not yet replicated
     /// or are in an open transaction.
     pub(super) fn partitions_of(&self, group: &str) -> SortedSet<&TopicPartition> {
         let pending = self.unstable_of(group).into_iter().map(|(partition, _)| partition);
-        self.latest.get(group).into_iter().flat_map(SortedMap::keys).chain(pending).collect()
+        self.of(group, true).map(|(partition, _)| partition).chain(pending).collect()
     }
 
     fn in_transactions(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
@@ -182,7 +210,7 @@ impl Offsets {
     /// change is replicated if its record in `__consumer_offsets` is below `high_watermark`.
     pub(crate) fn commit(&mut self, high_watermark: i64) {
         while let Some(pending) = self.pending.pop_front_if(|p| p.at < high_watermark) {
-            set(&mut self.committed, &pending.group, pending.partition, pending.value);
+            self.update(&pending.group, &pending.partition, |it| it.committed = pending.value);
         }
     }
 
@@ -207,36 +235,25 @@ impl Offsets {
     /// Returns the offset that `group` has committed for each partition. If `latest` is true, this includes offset
     /// commits that are in the log but not yet replicated to all in-sync replicas.
     pub fn of(&self, group: &str, latest: bool) -> impl Iterator<Item = (&TopicPartition, &OffsetAndMetadata)> {
-        if latest { &self.latest } else { &self.committed }.get(group).into_iter().flatten()
+        let entries = self.groups.get(group).into_iter().flatten();
+        entries.filter_map(move |(partition, it)| Some((partition, it.get(latest)?)))
     }
 
     pub fn get(&self, group: &str, partition: &TopicPartition, latest: bool) -> Option<&OffsetAndMetadata> {
-        if latest { &self.latest } else { &self.committed }.get(group)?.get(partition)
+        self.groups.get(group)?.get(partition)?.get(latest)
     }
 
     /// Returns the ids of the groups that have at least one offset commit, replicated or not.
     pub fn groups(&self) -> impl Iterator<Item = &str> {
-        self.latest.keys().map(String::as_str)
+        let with_offsets = self.groups.iter().filter(|(_, offsets)| offsets.values().any(|it| it.latest.is_some()));
+        with_offsets.map(|(group, _)| group.as_str())
     }
 }
 
-/// Sets or deletes an offset, and returns whether there was one.
-fn set(
-    offsets: &mut SortedMap<String, GroupOffsets>,
-    group: &str,
-    partition: TopicPartition,
-    value: Option<OffsetAndMetadata>,
-) -> bool {
-    if let Some(value) = value {
-        return offsets.entry(group.to_owned()).or_default().insert(partition, value).is_some();
+impl Versions {
+    fn get(&self, latest: bool) -> Option<&OffsetAndMetadata> {
+        if latest { &self.latest } else { &self.committed }.as_ref()
     }
-
-    let Some(of_group) = offsets.get_mut(group) else { return false };
-    let removed = of_group.remove(&partition);
-    if of_group.is_empty() {
-        offsets.remove(group);
-    }
-    removed.is_some()
 }
 
 impl OffsetAndMetadata {
@@ -267,10 +284,11 @@ mod tests {
                 topic: rng.u8(..2).to_string(),
                 partition: rng.i32(-1..1),
             };
-            match rng.u8(..4) {
-                0 => offsets.replay(at, &key, Some(&OffsetCommitValue::default())),
-                1 => offsets.replay(at, &key, None),
+            match rng.u8(..5) {
+                0 => offsets.replay(at, key, Some(&OffsetCommitValue::default())),
+                1 => offsets.replay(at, key, None),
                 2 => offsets.add_transactional(at, rng.i64(0..4), key, OffsetCommitValue::default()),
+                3 => offsets.commit(at - rng.i64(0..4)),
                 _ => offsets.transaction_ended(at, rng.i64(0..4), rng.bool()),
             }
 
@@ -279,9 +297,13 @@ mod tests {
                 .iter()
                 .flat_map(|(id, waiting)| waiting.keys().cloned().map(|(group, partition)| (group, partition, *id)));
             assert_eq!(offsets.unstable, unstable.collect());
-            let readers =
-                offsets.latest.iter().flat_map(|(group, all)| all.keys().map(|it| (it.topic.clone(), group.clone())));
+            let topics = |group: &str| {
+                Vec::from_iter(offsets.of(group, true).map(|(it, _)| (it.topic.clone(), group.to_owned())))
+            };
+            let readers = offsets.groups().flat_map(topics);
             assert_eq!(offsets.readers, readers.collect());
+            let is_used = |it: &Versions| it.latest.is_some() || it.committed.is_some();
+            assert!(offsets.groups.values().all(|all| !all.is_empty() && all.values().all(is_used)));
         }
     }
 }

@@ -116,7 +116,7 @@ impl CoordinatorShard for Shard {
                 if value.is_some() {
                     self.ensure_group(&key.group, now_ms);
                 }
-                self.offsets.replay(offset, &key, value.as_ref());
+                self.offsets.replay(offset, key, value.as_ref());
             }
             GroupRecord::Modern(record) => self.replay_modern(&record, now_ms),
             GroupRecord::Unknown(_) => {}
