@@ -308,6 +308,14 @@ impl Unchecked<'_> {
     }
 }
 
+/// The rule that a record breaks. Its message is written separately, which keeps the check of a valid record short.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RecordFault {
+    NoKey,
+    Timestamp,
+    TimestampType,
+}
+
 /// Accumulates the maximum timestamp and the errors of the records validated so far.
 struct RecordValidator<'a> {
     rules: &'a RecordRules,
@@ -338,36 +346,46 @@ impl<'a> RecordValidator<'a> {
     /// Checks the key and timestamp of the record at `index` in the batch against the topic's rules, and returns
     /// whether it is valid (`LogValidator.validateRecord`). Also stores any error and updates the batch's maximum
     /// timestamp.
+    #[inline]
     fn record(&mut self, index: i32, timestamp_delta: i64, has_key: bool) -> bool {
         let timestamp = self.timestamp(timestamp_delta);
         self.max_timestamp = self.max_timestamp.max(timestamp);
-        let Some((untimely, why)) = self.record_error(timestamp, has_key) else { return true };
-        self.wrong.untimely |= untimely;
-        if self.wrong.records.len() < RECORD_ERRORS_MAX {
-            self.wrong.records.push((index, why));
-        }
+        let Some(fault) = self.fault(timestamp, has_key) else { return true };
+        self.reject(index, timestamp, fault);
         false
     }
 
-    fn record_error(&self, timestamp: i64, has_key: bool) -> Option<(bool, String)> {
+    #[inline]
+    fn fault(&self, timestamp: i64, has_key: bool) -> Option<RecordFault> {
         let rules = self.rules;
         if rules.keys_required && !has_key {
-            return Some((false, "a compacted topic takes no record without a key".to_owned()));
+            return Some(RecordFault::NoKey);
         }
         if !rules.log_append_time && timestamp != NO_TIMESTAMP {
             let age_ms = rules.now_ms.wrapping_sub(timestamp);
-            let before = rules.timestamp_before_max_ms;
-            let after = rules.timestamp_after_max_ms;
-            return (age_ms > before || age_ms.wrapping_neg() > after).then(|| {
-                let earliest = rules.now_ms.wrapping_sub(before);
-                let latest = rules.now_ms.wrapping_add(after);
-                (
-                    true,
-                    format!("the timestamp {timestamp} is not within {earliest} and {latest}, which the topic allows"),
-                )
-            });
+            let is_untimely =
+                age_ms > rules.timestamp_before_max_ms || age_ms.wrapping_neg() > rules.timestamp_after_max_ms;
+            return is_untimely.then_some(RecordFault::Timestamp);
         }
-        self.append_time.map(|_| (true, "only a broker may set the timestamp type to LogAppendTime".to_owned()))
+        self.append_time.map(|_| RecordFault::TimestampType)
+    }
+
+    #[cold]
+    fn reject(&mut self, index: i32, timestamp: i64, fault: RecordFault) {
+        let rules = self.rules;
+        let why = match fault {
+            RecordFault::NoKey => "a compacted topic takes no record without a key".to_owned(),
+            RecordFault::Timestamp => {
+                let earliest = rules.now_ms.wrapping_sub(rules.timestamp_before_max_ms);
+                let latest = rules.now_ms.wrapping_add(rules.timestamp_after_max_ms);
+                format!("the timestamp {timestamp} is not within {earliest} and {latest}, which the topic allows")
+            }
+            RecordFault::TimestampType => "only a broker may set the timestamp type to LogAppendTime".to_owned(),
+        };
+        self.wrong.untimely |= fault != RecordFault::NoKey;
+        if self.wrong.records.len() < RECORD_ERRORS_MAX {
+            self.wrong.records.push((index, why));
+        }
     }
 
     fn check_records(&mut self) -> Result<(), AppendError> {

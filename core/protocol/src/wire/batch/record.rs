@@ -111,7 +111,8 @@ pub struct BorrowedRecord<'a> {
 impl<'a> BorrowedRecord<'a> {
     /// Parses the record at the start of `bytes`. As in Kafka, any negative length means null, except for a header key.
     // The validator in another crate calls this for every produced record, and the installed build has no LTO.
-    #[inline]
+    // Without `always`, the result goes through memory, although the validator reads few of its fields.
+    #[inline(always)]
     pub fn parse(bytes: &'a [u8]) -> Result<Self, BatchError> {
         let mut rest = bytes;
         let body_len = read_varint(&mut rest).map_err(|error| match error {
@@ -126,7 +127,7 @@ impl<'a> BorrowedRecord<'a> {
 
     /// Parses a record from `body`, exactly the bytes after its length prefix. `len`, the size including the prefix, is
     /// only copied into the result.
-    #[inline]
+    #[inline(always)]
     pub(super) fn parse_body(body: &'a [u8], len: usize) -> Result<Self, BatchError> {
         const CUT: BatchError = BatchError::Record("cut short");
         let mut body = body.get(1..).ok_or(CUT)?; // Attributes: none are defined.
