@@ -32,7 +32,9 @@ thread_local! {
 
 /// Lets the run at `address` play with the narrative of `replay` when it opens.
 pub(crate) fn narrate_when_opened(address: &str, replay: Rc<Replay>) {
-    NARRATIVE.set(Some((address.trim_start_matches('#').into(), replay)));
+    let address = address.trim_start_matches('#');
+    run::mark_own(address);
+    NARRATIVE.set(Some((address.into(), replay)));
     run::set_tools_open(false);
 }
 
@@ -75,7 +77,6 @@ pub(super) fn open(fragment: &str) -> (Lab, Option<String>) {
         (fallback.expect("the default scenario exists").0, Some(format!("{error}. Opened the sandbox instead.")))
     });
     if let Some((_, replay)) = NARRATIVE.take().filter(|(address, _)| address == fragment) {
-        lab.workspace().shared_at = None;
         lab.send(SandboxCommand::Narrate(replay));
     }
     if commands.is_some() {

@@ -65,7 +65,8 @@ impl MapContext<'_> {
         html! {
             <div class="mp-nav">
                 if !is_whole || self.is_guided { <button class="cl-button" {title} {onclick}>if !is_whole { <Glyph name="left" /> }{ text }</button> }
-                if is_whole && self.props.controls.can_edit { { self.add_menu() } }
+                // The map turns to an election by itself, and must not take an open menu away.
+                if (is_whole || ui.follows_vote) && self.props.controls.can_edit { { self.add_menu() } }
                 // An embedded view has no list of scenes.
                 if is_whole && self.is_guided && !self.props.can_produce { <button class="cl-button" onclick={self.on_select(Some(Scene::Flow), None)}>{ "Records" }</button> }
                 if is_log || is_whole && (!self.is_calm() || ui.unfolded) {

@@ -86,6 +86,7 @@ pub(super) fn isr(alike: &[&Fact]) -> Option<Step> {
     let brokers = words::distinct(&mut changes.iter().map(|(id, _)| *id));
     let text = match brokers[..] {
         [one] => format!("Broker {one} {verb} the ISR of {}{}", of(one), last.after()),
+        [a, b] if partitions_of(alike).len() == 1 => format!("Brokers {a} and {b} {verb} the ISR of {}", of(a)),
         [a, b] => format!("Broker {a} {verb} the ISR of {}, and broker {b} that of {}", of(a), of(b)),
         _ => format!("{} brokers {verb} an ISR, across {}", brokers.len(), words::partitions(&partitions_of(alike), 1)),
     };

@@ -8,7 +8,6 @@ use crate::{
     state::{
         context::use_lab,
         lab::{ClusterCommand, Lab},
-        model::count,
     },
     views::cluster::buttons::{Controls, use_controls},
 };
@@ -68,8 +67,7 @@ fn set_acks(lab: &Lab, controls: &Controls, id: NodeId, acks: &str) {
     }
 
     if producer.waiting > 0 {
-        let records = count(producer.waiting as usize, "waiting record");
-        lab.notify(format!("{name} has {records}. It restarts with acks={acks} once each is delivered or has failed."));
+        lab.notify(format!("{name} delivers or fails the records that it holds, and then restarts with acks={acks}."));
     }
     controls.act(lab, &Action::RestartProducer { producer: id });
 }
