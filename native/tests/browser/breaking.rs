@@ -45,6 +45,12 @@ async fn pasted_settings_give_a_finding_that_plays_to_its_end_and_keeps_no_secre
     let address = page.eval("location.hash").await;
     assert!(!address.to_string().contains(SECRET));
 
+    // Nobody has shared the replay to which the browser's Back button returns.
+    page.eval("history.back()").await;
+    page.find("button", "Quiz me").await;
+    assert!(!page.text("body").await.contains("Shared moment"));
+    page.eval("history.forward()").await;
+
     page.press_button("Apply to my settings, and check again").await;
     until_shown(&page, MAIN, "No weak setting found").await;
     follow(&page, "See the changed settings").await;

@@ -125,3 +125,16 @@ async fn search_leads_to_lessons_and_handbook_entries() {
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
+
+#[tokio::test]
+async fn the_course_offers_to_save_progress_and_the_home_page_offers_the_course() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1280, 800).await;
+    page.find("button", "Kill the leader").await;
+    assert!(page.is_fully_visible(".hm-ways > :first-child").await);
+
+    page.goto(&server.url("/#course=progress")).await;
+    page.until("the link", "!!document.querySelector('a[download]')?.checkVisibility()", |it| it == true).await;
+    assert!(page.is_fully_visible("a[download]").await);
+    page.close().await;
+}

@@ -52,6 +52,9 @@ async fn the_focus_is_where_the_next_key_is_needed() {
         page.press(key).await;
     }
     assert_eq!(page.eval(CHOSEN).await, 1);
+
+    page.press("ArrowRight").await;
+    page.until("the locked answer", &format!("{PRIMARY}?.innerText.trim()"), |it| it != "Lock in").await;
     page.close().await;
 }
 

@@ -288,7 +288,7 @@ impl Page {
         }
     }
 
-    /// Emulates the system's `prefers-color-scheme` setting and reloads the page.
+    /// Emulates the system's `prefers-color-scheme` setting, and waits until the open page follows it.
     pub(crate) async fn prefer(&self, scheme: &str) {
         let features = json!([{ "name": "prefers-color-scheme", "value": scheme }]);
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;

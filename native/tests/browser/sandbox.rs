@@ -207,6 +207,28 @@ async fn remote_storage_and_disks_are_operated_by_keyboard() {
 }
 
 #[tokio::test]
+async fn the_controllers_can_be_told_apart_and_their_election_leaves_a_menu_open() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1280, 800).await;
+    let cut_names = "[...document.querySelectorAll('.mp-voter *')].filter(it => \
+        !it.children.length && /10[123]/.test(it.textContent)).map(it => it.scrollWidth > it.clientWidth + 1)";
+    for has_drawer in [false, true] {
+        if has_drawer {
+            page.press("/").await;
+        }
+        page.wait_until_idle().await;
+        assert_eq!(page.eval(cut_names).await, json!([false, false, false]), "drawer: {has_drawer}");
+    }
+
+    page.press_button("Add to the cluster").await;
+    let active = page.eval("lab.view().nodes.find(it => it.controller?.active).id").await;
+    page.act(&format!("kill {active}")).await;
+    page.run_until("the election", "!!document.querySelector('.is-voting')", |it| it == true).await;
+    assert!(page.text(".ct-menu").await.contains("opic"));
+    page.close().await;
+}
+
+#[tokio::test]
 async fn the_map_of_a_real_cluster_returns_with_it() {
     let Some(server) = Server::dev(&[]) else { return };
     let page = Page::open(&server.url("/#live"), 1366, 650).await;

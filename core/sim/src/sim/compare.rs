@@ -227,10 +227,21 @@ fn readable(text: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use lab_runtime::view::Action;
+    use lab_runtime::view::{Action, RecordView};
 
     use super::*;
     use crate::sim::Session;
+
+    #[test]
+    fn a_record_is_quoted_unless_it_is_binary() {
+        let replica = |value: &str| {
+            let record = RecordView { key: Some("ana".into()), value: value.into(), ..RecordView::default() };
+            ReplicaView { tail: vec![record], ..ReplicaView::default() }
+        };
+        let mut found = Differences(Vec::new());
+        found.records("orders-0", &replica("tea"), &replica("\0\u{1}\u{fffd}"));
+        assert_eq!([&found.0[0].left, &found.0[0].right], ["ana = tea", "ana = (binary)"]);
+    }
 
     #[test]
     fn a_killed_leader_and_a_stopped_one_end_differently() {

@@ -139,3 +139,18 @@ fn text(posed: &PosedQuestion) -> String {
 fn is_down(view: &ClusterView, id: NodeId) -> bool {
     view.node(id).is_some_and(|node| node.process == ProcessState::Down)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_kind_follows_itself_when_the_situation_changes() {
+        let entry = |kind: &str| Entry { kind: kind.into(), text: String::new(), situation: None, place: None };
+        let history = History { entries: vec![entry("high-watermark"), entry("next-leader")], ..History::default() };
+        let changed = Some(Situation { problem: Problem::NetworkFault, participants: [None; 2] });
+
+        assert!(history.has_kind("next-leader", changed));
+        assert!(!history.has_kind("high-watermark", changed));
+    }
+}

@@ -338,3 +338,50 @@ impl LiveConnection {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use lab_common::id::NodeId;
+    use lab_runtime::live::Update;
+
+    use super::*;
+
+    thread_local! {
+        static NOW_MS: Cell<f64> = const { Cell::new(0.0) };
+    }
+
+    impl Socket for Rc<Cell<usize>> {
+        fn send(&self, _: &str) -> bool {
+            self.update(|sent| sent + 1);
+            true
+        }
+
+        fn close(&self) {}
+    }
+
+    #[test]
+    fn a_busy_page_lets_no_session_run_out_and_knows_its_delay() {
+        let live = Live::new(|| NOW_MS.get());
+        let update = Update { version: 1, at: Time::from_ms(20_000), ..Update::default() };
+        live.receive(&serde_json::to_string(&ServerMessage::Update(Box::new(update))).unwrap());
+
+        NOW_MS.set(8000.0);
+        assert!(live.view().at < Time::from_ms(21_000), "{:?}", live.view().at);
+        assert_eq!(live.ms_ahead_of(Time::from_ms(20_000)), 8000);
+    }
+
+    #[test]
+    fn a_double_click_kills_once() {
+        let sent = Rc::new(Cell::new(0));
+        let mut live = Live::new(|| NOW_MS.get());
+        live.attach(Box::new(sent.clone()));
+
+        for (at_ms, node, count) in [(0.0, 1, 1), (200.0, 1, 1), (300.0, 2, 2), (5000.0, 2, 3)] {
+            NOW_MS.set(at_ms);
+            live.act(&Action::Kill { node: NodeId(node) }).unwrap();
+            assert_eq!(sent.get(), count, "at {at_ms} ms");
+        }
+    }
+}

@@ -432,3 +432,19 @@ impl Backend {
         self.live().is_none_or(|live| live.connected)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use lab_client::tool::{END_OF_INPUT, INTERRUPT};
+
+    use super::*;
+
+    #[test]
+    fn a_typed_line_is_labelled_as_it_was_typed() {
+        let label = |line: &str| action_label(&ClusterView::default(), &Action::Type { line: line.into() });
+        assert_eq!(
+            [END_OF_INPUT, INTERRUPT, "kafka-topics --list"].map(label),
+            ["Ctrl+D", "Ctrl+C", "kafka-topics --list"]
+        );
+    }
+}

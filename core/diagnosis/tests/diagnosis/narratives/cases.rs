@@ -275,3 +275,17 @@ fn a_client_that_is_cut_off_is_reported_until_its_link_heals() {
 fn the_creation_of_an_internal_topic_is_not_reported() {
     assert_lines(&narrate("transactions", "10s"), &[]);
 }
+
+#[test]
+fn two_followers_of_one_partition_share_a_sentence() {
+    let reported = narrate("topic orders partitions=1 rf=3,producer P1 acks=1,traffic orders", "kill:2 kill:3 12s");
+    assert!(!reported.contains("that of orders-0"), "{reported}");
+    let reported = narrate("topic orders partitions=1 rf=3,producer P1 acks=1,traffic orders", "cut:1:2 cut:1:3 50s");
+    assert!(reported.contains("Brokers 2 and 3 left the ISR of orders-0"), "{reported}");
+}
+
+#[test]
+fn a_command_to_a_consumer_is_described_in_words() {
+    let reported = narrate("sandbox", "consumer:A:seek:orders-2:3 1s");
+    assert!(reported.starts_with("You made consumer A read orders-2 from offset 3."), "{reported}");
+}

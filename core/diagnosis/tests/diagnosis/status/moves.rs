@@ -216,3 +216,14 @@ fn the_first_repair_of_an_offline_partition_starts_an_eligible_replica() {
     visit.run.script(&["kill 1", "12s", "kill 2", "12s", "kill 3", "12s"]);
     assert!(visit.labels().starts_with("Start broker 3"), "{}", visit.labels());
 }
+
+#[test]
+fn a_real_clusters_repair_stays_the_main_button_after_the_failover() {
+    let mut visit = Visit { is_real: true, ..Visit::new("shop", 1) };
+    visit.press(0);
+    for _ in 0..15 {
+        assert!(visit.labels().starts_with("Start broker"), "{}", visit.labels());
+        visit.run.wait(1000);
+    }
+    assert!(visit.labels().contains("Kill broker"), "{}", visit.labels());
+}

@@ -281,6 +281,16 @@ mod tests {
     }
 
     #[test]
+    fn the_name_of_a_series_finds_all_of_it() {
+        let found = addresses("incident");
+        let incidents = course_entries().iter().filter(|it| it.name.starts_with("incident-"));
+        let missed = Vec::from_iter(
+            incidents.map(|it| format!("#lesson={}", it.name)).filter(|it| !found.contains(&it.as_str())),
+        );
+        assert!(found.len() > MAX_HITS_PER_KIND && missed.is_empty(), "{missed:?}");
+    }
+
+    #[test]
     fn every_task_is_found_by_its_question() {
         for task in handbook::tasks::parse(&handbook::compiled_files()).unwrap() {
             assert_in_top_two(&[(&task.question, &format!("#handbook=tasks/{}", task.name))]);
