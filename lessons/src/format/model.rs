@@ -167,7 +167,6 @@ pub struct Choice {
     /// The condition under which this answer option is shown. For example, an option that calls a partition "the
     /// emptiest" is shown only if that is true in the simulated cluster.
     pub claims: Option<Expr>,
-    pub because: String,
 }
 
 /// The origin of a question's correct answer: the simulator, or a cited source.

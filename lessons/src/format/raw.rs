@@ -419,8 +419,8 @@ pub(crate) struct RawOption {
     /// text is accurate, for example that a partition which the text calls "the emptiest" really is.
     pub claims: Option<Text>,
     /// Accepted for earlier formats, and never shown.
-    #[serde(default)]
-    pub because: String,
+    #[serde(rename = "because")]
+    _because: Option<String>,
 }
 
 /// A reference case for a quiz question: one situation that was also tried on Apache Kafka, and the answer found there.

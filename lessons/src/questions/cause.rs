@@ -59,7 +59,6 @@ pub fn cause(
         text: event.text(&names).split(": ").next().unwrap_or_default().to_owned(),
         right,
         why: why.into(),
-        because: String::new(),
         number: Some(event.at.0 as i64),
     };
     let mut options = vec![offer(&decided, true, "This event decided the outcome.")];

@@ -62,9 +62,6 @@ pub struct AnswerOption {
     pub right: bool,
     /// The explanation of why the option is right or wrong.
     pub why: String,
-    /// The misconception that would lead a learner to choose this option, if its file names one. The built-in
-    /// lessons name none.
-    pub because: String,
     /// The numeric value of this answer option, if it has one. Its meaning depends on the answer format: a number to
     /// type, the ID of a node to select, or an event's time in an ordering question.
     pub number: Option<i64>,
@@ -235,9 +232,7 @@ fn offers(
 ) -> Result<Vec<AnswerOption>, QuestionError> {
     let key = format!("quiz.{}", template.name);
     let value_of = |expr: &Expr, of: &Evidence| expr.eval(&variables.scope(of)).map_err(|error| error.to_string());
-    let offer = |name: &str, value: Option<&Value>, right: bool, because: &str| {
-        offer(lesson, &key, name, variables, value, right, because)
-    };
+    let offer = |name: &str, value: Option<&Value>, right: bool| offer(lesson, &key, name, variables, value, right);
     let right_value = template.answer.as_ref().map(|answer| value_of(answer, after)).transpose()?;
     if right_value == Some(Value::None) {
         return Err("`answer` has no value".to_owned().into());
@@ -250,19 +245,19 @@ fn offers(
     }
     let mut offers = Vec::new();
     if let Some(value) = &right_value {
-        offers.push(offer("answer", Some(value), true, "")?);
+        offers.push(offer("answer", Some(value), true)?);
     }
     if let Some(among) = &template.among {
         let Value::List(all) = value_of(among, before)? else {
             return Err("`among` is not a list".to_owned().into());
         };
         for value in all.iter().filter(|value| Some(*value) != right_value.as_ref()) {
-            offers.push(offer("other", Some(value), false, "")?);
+            offers.push(offer("other", Some(value), false)?);
         }
     }
     for option in &template.options {
         if let Some(at) = &option.at {
-            offers.push(offer(&option.name, Some(&value_of(at, after)?), true, &option.because)?);
+            offers.push(offer(&option.name, Some(&value_of(at, after)?), true)?);
             continue;
         }
         let (value, right) = match (&option.value, &option.holds) {
@@ -275,7 +270,7 @@ fn offers(
         if !given || value.is_some() && (value == right_value || value == Some(Value::None)) {
             continue;
         }
-        offers.push(offer(&option.name, value.as_ref(), right, &option.because)?);
+        offers.push(offer(&option.name, value.as_ref(), right)?);
     }
     Ok(offers)
 }
@@ -303,7 +298,6 @@ fn offer(
     variables: &Variables,
     value: Option<&Value>,
     right: bool,
-    because: &str,
 ) -> Result<AnswerOption, String> {
     let (text, why) =
         label(&lesson.words, key, name).ok_or_else(|| format!("{key} has no text for option {name:?}"))?;
@@ -312,12 +306,5 @@ fn offer(
         variables.0.insert("value".into(), value.clone());
     }
     let (text, why) = (variables.fill(text), variables.fill(why));
-    Ok(AnswerOption {
-        name: name.into(),
-        text,
-        right,
-        why,
-        because: because.into(),
-        number: value.and_then(Value::as_int),
-    })
+    Ok(AnswerOption { name: name.into(), text, right, why, number: value.and_then(Value::as_int) })
 }

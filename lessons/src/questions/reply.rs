@@ -156,7 +156,6 @@ mod tests {
             text: String::new(),
             right: *right,
             why: String::new(),
-            because: String::new(),
             number: Some(*number),
         };
         Question { kind, options: options.iter().map(offer).collect(), ..Question::default() }

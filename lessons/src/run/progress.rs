@@ -20,8 +20,6 @@ pub struct Progress {
     pub facts: Variables,
     /// The index of the lesson step that the learner is on.
     pub step: usize,
-    /// The number of hints requested for the current goal.
-    pub hints: usize,
     /// Whether all goals have been met at the same time. Once set, it stays set.
     pub passed: bool,
 }
@@ -49,7 +47,7 @@ impl Progress {
         let mut facts = Variables::default();
         // A fact that fails to evaluate is shown as unknown. The lesson check catches this before a learner sees it.
         let _ = facts.define(&lesson.facts, &evidence);
-        Self { evidence, facts, step: 0, hints: 0, passed: false }
+        Self { evidence, facts, step: 0, passed: false }
     }
 
     /// Records the cluster's latest state, `view`, and its new `events`. Marks the lesson as passed if all its goals

@@ -1,7 +1,6 @@
 //! The comparison on a lesson's last card: the same cluster run in two ways, and the figures measured in each run.
 
 use lab_common::text::measured_duration;
-use lab_runtime::trace::Event;
 use lab_sim::{
     goal::{Evidence, Expr},
     sim::{Scenario, Session, World},
@@ -9,7 +8,10 @@ use lab_sim::{
 
 use crate::{
     format::model::Lesson,
-    run::{fork, fork::Reveal, progress::Progress},
+    run::{
+        fork::{self, Reveal},
+        progress::Progress,
+    },
 };
 
 #[derive(Clone, Debug)]
@@ -57,8 +59,6 @@ pub struct Measured {
     /// The scenario, seed and actions from which this simulation run can be replayed. The saved playback position is
     /// the end of the run.
     pub session: Session,
-    /// The events of this run since the lesson's start, excluding routine background traffic.
-    pub events: Vec<Event>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,7 +97,6 @@ impl WhatIf {
         let mut world = World::new(Scenario::parse(&scenario)?, seed);
         world.set_checking(false);
         world.run_until(lesson.begins_at);
-        let first_event = world.events().len();
         let mut progress = Progress::begin(lesson, &world.view());
         let facts = progress.facts.clone();
         let mut peaks: Vec<Option<i64>> = vec![None; self.figures.len()];
@@ -120,7 +119,6 @@ impl WhatIf {
         Ok(Measured {
             cells: self.figures.iter().zip(peaks).map(cell).collect::<Result<_, String>>()?,
             session: Session { scenario, seed, actions: world.actions().to_vec(), cursor: world.now() },
-            events: world.events_since(first_event).filter(|event| !event.kind.is_background()).cloned().collect(),
         })
     }
 }

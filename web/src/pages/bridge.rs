@@ -2,9 +2,9 @@
 
 use std::{cell::LazyCell, rc::Rc};
 
-use js_sys::{Function, JSON, Object, Promise, Reflect};
+use js_sys::{JSON, Object, Promise, Reflect};
 use lab_runtime::view::Action;
-use wasm_bindgen::{JsCast, JsValue, closure::Closure};
+use wasm_bindgen::{JsValue, closure::Closure};
 
 use crate::state::{
     backend::{self, Run},
@@ -108,9 +108,5 @@ fn to_js(value: &impl serde::Serialize) -> JsValue {
 }
 
 fn put(object: &JsValue, name: &str, value: JsValue) {
-    if let Some(function) = value.dyn_ref::<Function>() {
-        let _ = Reflect::set(object, &name.into(), function);
-    } else {
-        let _ = Reflect::set(object, &name.into(), &value);
-    }
+    let _ = Reflect::set(object, &name.into(), &value);
 }

@@ -80,7 +80,7 @@ impl Reader<'_> {
             let value = option.value.as_ref().and_then(|e| self.expr(source, e, &names));
             let holds = option.holds.as_ref().and_then(|e| self.expr(source, e, &names));
             let claims = option.claims.as_ref().and_then(|e| self.expr(source, e, &names));
-            options.push(Choice { name: option.name.into_inner(), value, holds, at, claims, because: option.because });
+            options.push(Choice { name: option.name.into_inner(), value, holds, at, claims });
         }
         let at_end = match raw.at.as_ref().map(|at| at.get_ref().as_str()) {
             None | Some("start") => false,

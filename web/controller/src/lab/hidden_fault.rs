@@ -168,14 +168,7 @@ impl HiddenFault {
                     false => format!("Your answer was that broker {name}."),
                 };
                 let text = format!("Broker {name}");
-                options.push(AnswerOption {
-                    name,
-                    text,
-                    right,
-                    why,
-                    because: String::new(),
-                    number: Some(broker.0.into()),
-                });
+                options.push(AnswerOption { name, text, right, why, number: Some(broker.0.into()) });
             }
         }
         let stem = "One broker has just been given a hidden fault. Watch the cluster: what is it?".into();

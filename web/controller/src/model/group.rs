@@ -87,7 +87,6 @@ pub struct Member {
     pub name: String,
     /// The ID at which its wires end.
     pub node: NodeId,
-    pub session_ends: Option<Time>,
     /// The node id of the member's consumer process, which the page can stop, kill or start. `None` for an external
     /// client, which the page cannot control.
     pub consumer: Option<NodeId>,
@@ -303,7 +302,6 @@ impl Reader<'_> {
         Member {
             name: self.name_of(member),
             node: lab_picture::activity::member_node(self.view, member),
-            session_ends: member.session_ends,
             consumer: consumer.filter(|c| !c.foreign).map(|c| c.id),
             is_application: consumer.is_some_and(|c| self.is_application(c)),
             process,
@@ -352,7 +350,6 @@ impl Reader<'_> {
         Member {
             name: consumer.name.clone(),
             node: consumer.id,
-            session_ends: None,
             consumer: Some(consumer.id),
             is_application: self.is_application(consumer),
             process: consumer.process,

@@ -14,7 +14,6 @@ pub struct SharePartition {
     pub name: TopicPartition,
     /// The share-partition start offset, or `None` until a member first fetches.
     pub start_offset: Option<i64>,
-    pub high_watermark: i64,
     /// The number of records whose delivery is not complete, or `None` without a start offset.
     pub lag: Option<i64>,
     /// Whether the partition's leader reported this state. Only the leader knows which records are acquired.
@@ -69,7 +68,6 @@ pub(crate) fn partitions(view: &ClusterView, id: &str, group: Option<&GroupView>
             is_from_leader: !partition.is_stored,
             name: partition.name,
             start_offset,
-            high_watermark,
         });
     }
     partitions

@@ -29,9 +29,6 @@ pub(super) struct Canvas {
     /// The ids of the nodes, such as brokers, that have a box in the diagram. Brokers that are not in this list are
     /// described to screen readers in hidden text instead.
     pub nodes: Vec<NodeId>,
-    /// A sentence for the status line that describes what the diagram is animating, such as "A record is on the way to
-    /// orders-0."
-    pub note: Option<String>,
     /// A sentence for the status line about a recent event of an application, such as a dropped record.
     pub event: Option<String>,
 }
@@ -182,12 +179,11 @@ impl Canvas {
         }
     }
 
-    /// Draws the connection `wire` as broken, with the icon `glyph` and the text `why` at its midpoint. `key` must be
-    /// unique among the diagram's broken connections.
-    pub(super) fn broken(&mut self, cx: &SceneContext<'_>, key: &str, wire: &Path, glyph: &'static str, why: &str) {
+    /// Draws `wire` as broken, with a cross at its midpoint. `key` must be unique among the broken wires.
+    pub(super) fn broken(&mut self, cx: &SceneContext<'_>, key: &str, wire: &Path) {
         self.wire(wire, Line::Broken);
-        let content = html! { <><Glyph name={glyph} />if !why.is_empty() { <b>{ why.to_owned() }</b> }</> };
-        self.mark(cx, &format!("fault:{key}"), Rect::around(wire.at(0.5), (24.0, 24.0)), "sc-fault", content);
+        let place = Rect::around(wire.at(0.5), (24.0, 24.0));
+        self.mark(cx, &format!("fault:{key}"), place, "sc-fault", html! { <Glyph name="x" /> });
     }
 
     /// Lets `flight` travel along `wire`.

@@ -27,7 +27,7 @@ use crate::{
         model::{self, RecordId, subject::Subject},
         settings::Theme,
     },
-    views::widgets::log::record::Chip,
+    views::widgets::record::Chip,
 };
 
 pub(super) struct SceneContext<'a> {
@@ -171,11 +171,6 @@ impl<'a> SceneContext<'a> {
         let mut received: Vec<_> = records.take(limit).collect();
         received.reverse();
         received
-    }
-
-    /// Finds the newest event for which `find` returns a value. Returns (that value, the event's age in milliseconds).
-    pub(super) fn last<T>(&self, find: impl Fn(&'a Event) -> Option<T>) -> Option<(T, u64)> {
-        self.events.iter().rev().find_map(|event| Some((find(event)?, self.view.at.ms_since(event.at))))
     }
 }
 

@@ -161,7 +161,7 @@ fn kernel(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, node: &No
                 { unflushed.map_or_else(|| log.name.to_string(), |it| format!("{} not on disk{}", cx.pick(count(it as usize, "record"), it.to_string()), cx.pick(" yet", ""))) }
             </small>
             { widgets::log(cx, node.id, log, &axis, |_, chip| chip) }
-            { widgets::offset_labels(&axis, log.log_end_offset, (0.0, slot + 2.0), (slot, 20.0)) }
+            { widgets::offset_labels(&axis, log.log_end_offset, slot) }
         </>
     };
     canvas.part(cx, ["page-cache", "Page cache"], ["memory", ""], area, content);

@@ -17,7 +17,7 @@ use super::{
 use crate::{
     base::icon::Glyph,
     state::model,
-    views::widgets::log::record::{Chip, Placed},
+    views::widgets::record::{Chip, Placed},
 };
 
 /// The state that is drawn, and its layout.

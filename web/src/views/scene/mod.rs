@@ -119,7 +119,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let scheduler = snapshot.playhead.scheduler.borrow();
     let captured = use_mut_ref(Captured::default);
     let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (FULL_SIZE.1 + 2.0 * MARGIN)).max(1.0);
-    let (is_live, mut note, mut event) = (snapshot.live.is_some(), None, None);
+    let mut event = None;
     let picture = lab.history(|event_history| {
         let (view, events) = (&*snapshot.view, event_history.until(snapshot.now));
         let cx = SceneContext {
@@ -145,7 +145,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         };
         let mut canvas = Canvas::default();
         let height = draw(&cx, &mut canvas);
-        (note, event) = (canvas.note.take(), canvas.event.take());
+        event = canvas.event.take();
         let width = cx.width;
         let mirror = (subject.scene != Scene::Dashboard).then(|| html! { <div class="hide">{ mirror::brokers(view, &cx.headlines, &canvas.nodes) }{ mirror::partitions(&cx.headlines, false) }</div> });
         // A step has its scene in the middle of its row.
@@ -160,11 +160,11 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         reporter.iter().for_each(|reporter| reporter.0.set(landmarks.clone()));
     });
     // The Sandbox has the cluster's health in its bar, without the scene's own sentence.
-    let is_sandbox = snapshot.course.is_none() && (is_live || lab.workspace().address.is_some());
+    let is_sandbox = snapshot.course.is_none() && (snapshot.live.is_some() || lab.workspace().address.is_some());
     html! {
         <>
-            if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {note} {event} has_why=true /> }
-            else if is_sandbox { <p class="sc-note-line">{ note.or(event) }</p> }
+            if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {event} has_why=true /> }
+            else if is_sandbox { <p class="sc-note-line">{ event }</p> }
             <div class="sc-area" ref={area}><Moving frame={snapshot.frame.clone()}>{ picture }</Moving></div>
         </>
     }

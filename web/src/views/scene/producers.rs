@@ -1,17 +1,13 @@
 //! A producer's latest failure in a scene.
 
-use lab_runtime::view::{FailureChannel, ProducerFailure, ProducerView};
+use lab_runtime::view::{FailureChannel, ProducerView};
 use yew::prelude::*;
 
 /// Renders the exception and class of a producer's latest failure, if it has had one.
 pub(super) fn latest_failure(producer: &ProducerView) -> Html {
     let Some(failure) = &producer.failure else { return Html::default() };
     let when = if failure.channel == FailureChannel::Retried { "Retrying" } else { "Last error" };
-    warning(&format!("{when}: {}", failure_label(failure)))
-}
-
-fn failure_label(failure: &ProducerFailure) -> String {
-    format!("{} ({})", failure.exception, failure.class.label())
+    warning(&format!("{when}: {} ({})", failure.exception, failure.class.label()))
 }
 
 /// Renders a warning, whose lines may break between the words of an exception's or an error code's name.

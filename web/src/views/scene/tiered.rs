@@ -210,7 +210,7 @@ fn transfers(
     let x = layout.x(cx, (tier.highest_remote_offset + 1).max(tier.local_log_start_offset));
     let is_broken = !tiered::is_available(store.fault);
     match is_broken {
-        true => canvas.broken(cx, "upload", &upward(x, first.y), "x", ""),
+        true => canvas.broken(cx, "upload", &upward(x, first.y)),
         false => canvas.wire(&upward(x, first.y), Line::Idle),
     }
     let (width, middle) = (cx.pick(200.0, 140.0), f64::midpoint(layout.remote.bottom(), first.y));
@@ -237,7 +237,7 @@ fn transfers(
         };
         let (is_read, wire) = (operation.kind == RemoteOperation::Get, upward(layout.x(cx, offset), row.y));
         if is_read && is_broken {
-            canvas.broken(cx, &format!("read {} {offset} {}", operation.node, operation.since.0), &wire, "x", "");
+            canvas.broken(cx, &format!("read {} {offset} {}", operation.node, operation.since.0), &wire);
         } else if !is_broken && operation.kind != RemoteOperation::Delete {
             let (wire, word) = if is_read { (wire.reversed(), "Remote read") } else { (wire, "Upload") };
             canvas.wire(&wire, Line::Flowing);

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     state::model::{self, count, phase_label},
-    views::widgets::{log::record::Shape, mirror},
+    views::widgets::{mirror, record::Shape},
 };
 
 const MAX_PARTITIONS: usize = 4;
@@ -199,7 +199,7 @@ fn draw_consumer<'a>(cx: &SceneContext<'a>, canvas: &mut Canvas, view: &'a Consu
         <>
             { widgets::title("consumer", name.clone(), html! { <small>{ state }</small> }) }
             if records.is_empty() { <small>{ cx.pick("Nothing received", "Nothing") }</small> }
-            { widgets::received(cx, &records, shape, false) }
+            { widgets::received(cx, &records, shape) }
             if !view.foreign { { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) } }
         </>
     };

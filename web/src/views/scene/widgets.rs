@@ -17,7 +17,7 @@ use super::{
 use crate::{
     base::icon::Glyph,
     state::model::RecordId,
-    views::widgets::log::record::{Chip, Placed, Shape, TileStyle},
+    views::widgets::record::{Chip, Placed, Shape, TileStyle},
 };
 
 /// How long the diagram keeps showing records after a replica has truncated them from its log, in simulated
@@ -48,17 +48,27 @@ pub(super) fn log(
     style: impl Fn(&RecordView, Chip) -> Chip,
 ) -> Html {
     let is_shown = |record: &&RecordView| axis.offsets().contains(&record.offset);
-    let shown: Vec<&RecordView> = replica.tail.iter().filter(is_shown).collect();
+    let key = |record: &RecordView| format!("{} {}", record.offset, record.epoch);
+    let last = replica.tail.iter().rfind(is_shown).map(|record| record.offset);
     // Outside a lesson, the leader's records stand for their replicas, which keeps the Sandbox's controls few.
     let can_inspect = replica.is_leader || cx.lab.lesson().is_some();
-    let place = |record: &RecordView| (record.offset, axis.slot(record.offset));
-    let records = shown.iter().map(|record| (*record, place(record).1, style(record, marked(cx, replica, record))));
-    let cut = replica.cut.iter().filter(|record| axis.offsets().contains(&record.offset));
-    let cut = cut.filter(|_| truncated(cx, node, &replica.name).is_some()).map(|record| {
+    let tile = |record: &RecordView| {
+        let id = RecordId { partition: replica.name.clone(), offset: record.offset, epoch: record.epoch };
+        let mut chip = style(record, marked(cx, replica, record));
+        chip.is_lit |= cx.picked == Some(&id);
+        html! { <Placed key={key(record)} {chip} rect={axis.slot(record.offset)} id={can_inspect.then_some(id)} is_tab_stop={last == Some(record.offset)} /> }
+    };
+    let truncated = |record: &RecordView| {
         let chip = Chip { look: TileStyle::Truncated, ..Chip::of(record) };
-        html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} rect={place(record).1} /> }
-    });
-    html! { <><div>{ for cut }</div>{ tiles(cx, &replica.name, records.collect(), can_inspect) }</> }
+        html! { <Placed key={key(record)} {chip} rect={axis.slot(record.offset)} /> }
+    };
+    let has_cut = !replica.cut.is_empty() && has_just_truncated(cx, node, &replica.name);
+    html! {
+        <>
+            <div>if has_cut { { for replica.cut.iter().filter(is_shown).map(truncated) } }</div>
+            <div data-roving="horizontal">{ for replica.tail.iter().filter(is_shown).map(tile) }</div>
+        </>
+    }
 }
 
 /// Renders the records at these `offsets` of a partition, side by side.
@@ -77,26 +87,10 @@ pub(super) fn intake(cx: &SceneContext<'_>, canvas: &mut Canvas, name: &TopicPar
     }
 }
 
-fn tiles(
-    cx: &SceneContext<'_>,
-    partition: &TopicPartition,
-    records: Vec<(&RecordView, Rect, Chip)>,
-    can_inspect: bool,
-) -> Html {
-    let last = records.last().map(|(record, ..)| record.offset);
-    let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
-        let id = RecordId { partition: partition.clone(), offset: record.offset, epoch: record.epoch };
-        let chip = Chip { is_lit: chip.is_lit || cx.picked == Some(&id), ..chip };
-        let id = can_inspect.then_some(id);
-        html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} {rect} {id} is_tab_stop={last == Some(record.offset)} /> }
-    };
-    html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }
-}
-
 /// Returns the tile that shows `record` in a diagram. The tile is labelled `duplicate` if the record appears to come
 /// from a non-idempotent producer's retry. The evidence for that is an earlier record in `replica` with the same key,
 /// value and timestamp. A record whose retry the leader recognized by its sequence number is labelled `retry ignored`.
-pub(super) fn marked(cx: &SceneContext<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
+fn marked(cx: &SceneContext<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
     let is_original = |other: &RecordView| {
         other.offset < record.offset
             && (other.timestamp_ms, &other.key, &other.value) == (record.timestamp_ms, &record.key, &record.value)
@@ -117,27 +111,21 @@ pub(super) fn marked(cx: &SceneContext<'_>, replica: &ReplicaView, record: &Reco
     }
 }
 
-/// Returns the number of records that `node` recently removed by truncating its log of partition `name`. Returns `None`
-/// if it has not truncated that log in the last `TRUNCATED_MS` milliseconds.
-pub(super) fn truncated(cx: &SceneContext<'_>, node: NodeId, name: &TopicPartition) -> Option<i64> {
-    let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < TRUNCATED_MS);
-    recent.find_map(|event| match &event.kind {
-        EventKind::Truncated { partition, from, to, .. } if event.node == node && partition == name => {
-            Some((from - to).abs())
-        }
-        _ => None,
-    })
+/// Whether `node` has truncated its log of partition `name` in the last `TRUNCATED_MS`.
+fn has_just_truncated(cx: &SceneContext<'_>, node: NodeId, name: &TopicPartition) -> bool {
+    let recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < TRUNCATED_MS);
+    let mut own = recent.filter(|event| event.node == node);
+    own.any(|event| matches!(&event.kind, EventKind::Truncated { partition, .. } if partition == name))
 }
 
-/// Renders an offset label for each record position on `axis`, stopping before the offset `end`. `shift` is the (x, y)
-/// distance from a record to its label, and `size` is a label's (width, height).
-pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64, f64)) -> Html {
+/// Renders each offset of `axis` below its slot, stopping before the offset `end`.
+pub(super) fn offset_labels(axis: &Axis, end: i64, width: f64) -> Html {
     let label = |offset: i64| {
         let slot = axis.slot(offset);
-        let rect = Rect { x: slot.x + shift.0, y: slot.y + shift.1, w: size.0, h: size.1 };
+        let rect = Rect { y: slot.y + width + 2.0, w: width, h: 20.0, ..slot };
         // Long offsets do not fit under small slots; their last digits still tell them apart.
         let digits = offset.to_string();
-        let fitting = ((size.0 / 8.0) as usize).max(2);
+        let fitting = ((width / 8.0) as usize).max(2);
         let text =
             if digits.len() > fitting { format!("…{}", &digits[digits.len() + 1 - fitting..]) } else { digits };
         html! { <span key={offset} class="sc-placed sc-offset" style={rect.style()}>{ text }</span> }
@@ -150,39 +138,17 @@ pub(super) fn producers_title(producers: &[&ProducerView]) -> &'static str {
     if producers.len() > 1 { "Producers" } else { "Producer" }
 }
 
-/// Renders the records that a consumer has received as a list of tiles, one per record. `records` holds (partition,
-/// offset) pairs, oldest first, and `shape` selects the tiles' layout. If `has_origin` is true, each tile gets a
-/// caption with its record's partition and offset.
-pub(super) fn received(
-    cx: &SceneContext<'_>,
-    records: &[(&TopicPartition, i64)],
-    shape: Shape,
-    has_origin: bool,
-) -> Html {
-    received_from(cx, records, 0, shape, has_origin)
-}
-
-/// Renders a tile for each record that a consumer has received, from index `first` on. A repeated record is labelled
-/// "again". If `has_origin` is true, each tile is captioned with its partition and offset.
-pub(super) fn received_from(
-    cx: &SceneContext<'_>,
-    records: &[(&TopicPartition, i64)],
-    first: usize,
-    shape: Shape,
-    has_origin: bool,
-) -> Html {
+/// Renders a tile for each of the `records` that a consumer has received, given as (partition, offset), oldest first. A
+/// repeated record is labelled "again".
+pub(super) fn received(cx: &SceneContext<'_>, records: &[(&TopicPartition, i64)], shape: Shape) -> Html {
     let item = |(index, (partition, offset)): (usize, &(&TopicPartition, i64))| {
         let chip = cx.chip_at(partition, *offset)?;
         let is_repeat = records[..index].contains(&(partition, *offset));
         let chip = Chip { tag: if is_repeat { Some("again") } else { chip.tag }, ..chip };
-        Some(html! {
-            <li key={format!("{partition} {offset} {}", if is_repeat { index } else { 0 })}>
-                { chip.inline(shape) }
-                if has_origin { <small>{ format!("{partition}, offset {offset}") }</small> }
-            </li>
-        })
+        let key = format!("{partition} {offset} {}", if is_repeat { index } else { 0 });
+        Some(html! { <li {key}>{ chip.inline(shape) }</li> })
     };
-    html! { <ol class="sc-list">{ for records.iter().enumerate().skip(first).filter_map(item) }</ol> }
+    html! { <ol class="sc-list">{ for records.iter().enumerate().filter_map(item) }</ol> }
 }
 
 /// Returns the label "Down", "Not started" or "Paused" for a consumer in that state, or `None` if it is running.

@@ -12,7 +12,7 @@ use super::{canvas::Canvas, context::SceneContext, controls, track::Track, widge
 use crate::{
     base::icon::Glyph,
     state::model::{application, count},
-    views::widgets::log::record::{Chip, FAILED, Shape},
+    views::widgets::record::{Chip, FAILED, Shape},
 };
 
 const MAX_WINDOWS: i64 = 3;

@@ -20,10 +20,6 @@ pub(crate) struct HealthLineProps {
     /// The partition shown in the diagram. When a problem affects several partitions, the status line prefers to name
     /// this one.
     pub focus: TopicPartition,
-    /// A description of the animation now playing in the cluster diagram. It follows the health status, and is shown
-    /// only while the cluster is healthy.
-    #[prop_or_default]
-    pub note: Option<String>,
     /// A sentence about a recent event of an application, such as a dropped record. It replaces a healthy status, which
     /// would seem to contradict it, and is omitted during an outage.
     #[prop_or_default]
@@ -77,7 +73,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             *text = model::application::with_labels(text, &snapshot.view, &lesson);
         }
     }
-    let event = props.event.as_ref().filter(|_| health.level != Level::Outage);
+    let event = if health.level == Level::Outage { None } else { props.event.as_ref() };
     let (class, glyph) = match health.level {
         _ if snapshot.sent.is_some() => ("is-event", "timer"),
         Level::Healthy if event.is_some() => ("is-event", "info"),
@@ -85,7 +81,6 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         Level::Degraded => ("is-degraded", "info"),
         Level::Outage => ("is-outage", "alert"),
     };
-    let note = props.note.as_ref().filter(|_| health.level == Level::Healthy).or(event);
     let expanded = explanation.is_some().to_string();
     let toggle = Callback::from(move |_: MouseEvent| is_why_open.set(!*is_why_open));
     html! {
@@ -94,13 +89,13 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
                 <Glyph name={glyph} />
                 <p role="status" aria-label="Cluster health">
                     if let Some(action) = &snapshot.sent { <b>{ "Sent to the cluster:" }</b>{ format!(" {action}.") } }
-                    else if note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
+                    else if event.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
                         <b>{ format!("{}:", health.symptom) }</b>{ format!(" {}.", health.cause) }
                     }
                     // These change many times a second, which a screen reader must not announce.
                     <span aria-hidden="true" hidden={snapshot.sent.is_some()}>
                         if let Some((next, ms)) = health.countdown { { format!(" {next} in {}.", tenths(ms)) } }
-                        if let Some(note) = note { { format!(" {note}") } }
+                        if let Some(event) = event { { format!(" {event}") } }
                     </span>
                 </p>
                 if props.has_why { <button aria-expanded={expanded} onclick={toggle}>{ "Why?" }</button> }

@@ -94,7 +94,7 @@ fn question(
         let reply = captions.named("option", &name, premise).and_then(|mut fields| fields.pop()).unwrap_or_default();
         let why = outcome.map(|outcome| outcome.variables.fill_known_sentences(reply)).unwrap_or_default();
         let right = choice.filter(|choice| holds(choice)).map_or(holds(&name), |choice| choice == name);
-        AnswerOption { name, text, right, why, because: String::new(), number: None }
+        AnswerOption { name, text, right, why, number: None }
     };
     Question {
         stem: premise.fill(captions.line("question").unwrap_or_default()),

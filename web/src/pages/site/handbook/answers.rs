@@ -8,9 +8,9 @@ use yew::prelude::*;
 
 use super::{
     answer_address, module_address,
-    sheet::{Sheet, citations, rich, steps, unavailable},
+    sheet::{Sheet, citations, steps, unavailable},
 };
-use crate::state::library::use_answers;
+use crate::{state::library::use_answers, views::widgets::text::filled};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct AnswerListProps {
@@ -20,7 +20,8 @@ pub(super) struct AnswerListProps {
 #[component]
 pub(super) fn AnswerList(props: &AnswerListProps) -> Html {
     let answers = use_answers();
-    let link = |answer: &Answer| html! { <li><a href={answer_address(&answer.id)}>{ rich(&answer.question) }</a></li> };
+    let link =
+        |answer: &Answer| html! { <li><a href={answer_address(&answer.id)}>{ filled(&answer.question) }</a></li> };
     let section = |module: course::Module| {
         let questions = answers.unwrap_or_default().iter().filter(|answer| answer.module == module.name);
         html! { <section class="hb-section"><h2>{ &module.name }</h2><ul class="hb-questions">{ for questions.map(link) }</ul></section> }
@@ -58,18 +59,18 @@ pub(super) fn AnswerPage(props: &AnswerPageProps) -> Html {
 fn details(answer: &Answer) -> Html {
     let pair = |title: &str, first: Html, second: &str| {
         html! {
-            <section class="hb-section"><h2>{ title }</h2><dl class="hb-answers"><div><dt>{ first }</dt><dd>{ rich(second) }</dd></div></dl></section>
+            <section class="hb-section"><h2>{ title }</h2><dl class="hb-answers"><div><dt>{ first }</dt><dd>{ filled(second) }</dd></div></dl></section>
         }
     };
     html! {
         <>
-            <p class="hb-lead">{ rich(&answer.model) }</p>
+            <p class="hb-lead">{ filled(&answer.model) }</p>
             <section class="hb-section">
                 <h2>{ "Key points" }</h2>
-                <ul class="hb-points">{ for answer.points.iter().map(|point| html! { <li>{ rich(&point.text) }</li> }) }</ul>
+                <ul class="hb-points">{ for answer.points.iter().map(|point| html! { <li>{ filled(&point.text) }</li> }) }</ul>
             </section>
-            { pair("Likely follow-up", rich(&answer.follow_up.question), &answer.follow_up.answer) }
-            { pair("Common wrong answer", html! { <q>{ rich(&answer.mistake.claim) }</q> }, &answer.mistake.correction) }
+            { pair("Likely follow-up", filled(&answer.follow_up.question), &answer.follow_up.answer) }
+            { pair("Common wrong answer", html! { <q>{ filled(&answer.mistake.claim) }</q> }, &answer.mistake.correction) }
             { steps(std::slice::from_ref(&answer.link)) }
             { citations(&answer.citations) }
             <p class="hb-see"><span>{ "Revise the module:" }</span><a href={module_address(&answer.module)}>{ &answer.module }</a></p>

@@ -5,9 +5,10 @@ use yew::prelude::*;
 
 use super::{
     module::{diagram, notes_and_table},
-    sheet::{Sheet, citations, rich, steps, unavailable},
+    sheet::{Sheet, citations, steps, unavailable},
     use_contents, worked_design_address,
 };
+use crate::views::widgets::text::filled;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct DesignsProps {
@@ -22,7 +23,7 @@ pub(super) fn Designs(DesignsProps { target }: &DesignsProps) -> Html {
         return html! { <div key="design" class="hb-answer"><Sheet title={design.title.clone()} context="Worked design">{ details(design) }</Sheet></div> };
     }
     let entry = |design: &WorkedDesign| {
-        html! { <div><dt><a href={worked_design_address(&design.name)}>{ &design.title }</a></dt><dd>{ rich(&design.prompt) }</dd></div> }
+        html! { <div><dt><a href={worked_design_address(&design.name)}>{ &design.title }</a></dt><dd>{ filled(&design.prompt) }</dd></div> }
     };
     let listed = designs.filter(|designs| !designs.is_empty());
     html! {
@@ -47,7 +48,7 @@ fn details(design: &WorkedDesign) -> Html {
     html! {
         <>
             <div class="hb-summary">
-                <div><p class="hb-lead">{ rich(&design.prompt) }</p>{ for design.parts.iter().take(1).map(part) }</div>
+                <div><p class="hb-lead">{ filled(&design.prompt) }</p>{ for design.parts.iter().take(1).map(part) }</div>
                 { diagram(&design.diagram, &design.diagram_text) }
             </div>
             { for design.parts.iter().skip(1).map(part) }

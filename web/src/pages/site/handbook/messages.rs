@@ -5,12 +5,12 @@ use yew::prelude::*;
 
 use super::{
     message_address,
-    sheet::{Sheet, citations, rich, steps, unavailable},
+    sheet::{Sheet, citations, steps, unavailable},
     use_contents,
 };
 use crate::{
     pages::site::Chapter,
-    views::widgets::{command::use_copy_button, project::project_links},
+    views::widgets::{command::use_copy_button, project::project_links, text::filled},
 };
 
 pub(crate) const MESSAGES_INTRODUCTION: &str =
@@ -52,7 +52,7 @@ fn details(page: &ErrorPage) -> Html {
     html! {
         <>
             { for page.messages.iter().take(1).map(|text| message(text)) }
-            <p class="hb-lead">{ rich(&page.summary) }</p>
+            <p class="hb-lead">{ filled(&page.summary) }</p>
             <section class="hb-section">
                 <h2>{ "Causes, the likeliest first" }</h2>
                 <ol class="hb-causes">{ for page.causes.iter().map(cause) }</ol>
@@ -77,10 +77,10 @@ fn message(text: &str) -> Html {
 fn cause(cause: &Cause) -> Html {
     html! {
         <li>
-            <h3>{ rich(&cause.title) }</h3>
-            { for cause.paragraphs.iter().map(|text| html! { <p>{ rich(text) }</p> }) }
+            <h3>{ filled(&cause.title) }</h3>
+            { for cause.paragraphs.iter().map(|text| html! { <p>{ filled(text) }</p> }) }
             <dl>
-                <div><dt>{ "How to tell" }</dt><dd>{ rich(&cause.check) }</dd></div>
+                <div><dt>{ "How to tell" }</dt><dd>{ filled(&cause.check) }</dd></div>
                 <div><dt>{ "Remedy" }</dt><dd>{ for cause.remedy.iter().map(advice) }</dd></div>
             </dl>
         </li>
@@ -89,7 +89,7 @@ fn cause(cause: &Cause) -> Html {
 
 fn advice(advice: &Advice) -> Html {
     match advice {
-        Advice::Paragraph(text) => html! { <p>{ rich(text) }</p> },
+        Advice::Paragraph(text) => html! { <p>{ filled(text) }</p> },
         Advice::Java(code) => html! { <div class="hb-script"><pre tabindex="0">{ code }</pre></div> },
     }
 }
@@ -115,11 +115,11 @@ fn Reproduce(ReproduceProps { reproduction }: &ReproduceProps) -> Html {
     html! {
         <section class="hb-section">
             <h2>{ "Reproduce it" }</h2>
-            <p class="hb-note">{ rich(&reproduction.caption) }</p>
+            <p class="hb-note">{ filled(&reproduction.caption) }</p>
             <div class="hb-script"><pre tabindex="0">{ &reproduction.script }</pre>{ button }</div>
             { status }
             <p class="hb-note">{ "The output includes " }<code>{ &reproduction.expected }</code></p>
-            <p class="hb-note">{ rich(&format!("Paste it into bash. It works in a temporary directory, and needs {}.", needs.join("; "))) }</p>
+            <p class="hb-note">{ filled(&format!("Paste it into bash. It works in a temporary directory, and needs {}.", needs.join("; "))) }</p>
             { project_links() }
         </section>
     }

@@ -11,12 +11,13 @@ use yew::prelude::*;
 use super::{
     answer_address, loaded_contents,
     pages::comparison_diagrams,
-    sheet::{Sheet, citations, rich, unavailable},
+    sheet::{Sheet, citations, unavailable},
     use_contents,
 };
 use crate::{
     pages::site::{Chapter, articles::breakable, lesson_address, reference::short_default},
     state::library::use_answers,
+    views::widgets::text::filled,
 };
 
 #[derive(Properties, PartialEq)]
@@ -48,7 +49,7 @@ pub(super) fn ModulePage(props: &ModulePageProps) -> Html {
         let lessons = course_entries().iter().filter(|lesson| lesson.module == page.module);
         html! {
             <>
-                <div class="hb-summary"><p class="hb-lead">{ rich(&page.summary) }</p>{ diagram(&page.diagram, &page.diagram_text) }</div>
+                <div class="hb-summary"><p class="hb-lead">{ filled(&page.summary) }</p>{ diagram(&page.diagram, &page.diagram_text) }</div>
                 <section class="hb-section"><h2>{ "Terms" }</h2><dl class="hb-terms">{ for page.terms.iter().copied().map(term) }</dl></section>
                 { settings(&page.settings) }
                 { for page.comparisons.iter().map(table) }
@@ -94,7 +95,7 @@ fn settings(settings: &[Setting]) -> Html {
             <tr>
                 <th scope="row"><a href={address}><code>{ breakable(&setting.name) }</code></a>{ " " }<small>{ &setting.scope }</small></th>
                 <td data-column="Default"><b>{ short_default(&setting.scope, &setting.name) }</b></td>
-                <td>{ rich(&setting.trade_off) }</td>
+                <td>{ filled(&setting.trade_off) }</td>
             </tr>
         }
     };
@@ -131,19 +132,19 @@ pub(super) fn notes_and_table(table: &Comparison, diagrams: &[&String]) -> Html 
         html! { <div class="hb-diagram">{ svg }</div> }
     };
     let cell =
-        |(text, column): (&String, &String)| html! { <td data-column={column.replace('`', "")}>{ rich(text) }</td> };
+        |(text, column): (&String, &String)| html! { <td data-column={column.replace('`', "")}>{ filled(text) }</td> };
     let row = |(heading, cells): &(String, Vec<String>)| {
-        html! { <tr><th scope="row">{ rich(heading) }</th>{ for cells.iter().zip(&table.columns).map(cell) }</tr> }
+        html! { <tr><th scope="row">{ filled(heading) }</th>{ for cells.iter().zip(&table.columns).map(cell) }</tr> }
     };
     html! {
         <>
-            { for table.notes.iter().map(|note| html! { <p class="hb-note">{ rich(note) }</p> }) }
+            { for table.notes.iter().map(|note| html! { <p class="hb-note">{ filled(note) }</p> }) }
             if !diagrams.is_empty() {
                 <div class="hb-diagrams">{ for diagrams.iter().map(inline) }</div>
             }
             if !table.columns.is_empty() {
                 <table class="hb-table" aria-label={table.title.clone()}>
-                    <thead><tr><td />{ for table.columns.iter().map(|column| html! { <th scope="col">{ rich(column) }</th> }) }</tr></thead>
+                    <thead><tr><td />{ for table.columns.iter().map(|column| html! { <th scope="col">{ filled(column) }</th> }) }</tr></thead>
                     <tbody>{ for table.rows.iter().map(row) }</tbody>
                 </table>
             }
@@ -157,7 +158,7 @@ pub(super) fn notes_and_table(table: &Comparison, diagrams: &[&String]) -> Html 
 
 fn model_answers(module: &str, answers: Option<&[Answer]>) -> Html {
     let entry = |answer: &Answer| {
-        html! { <div><dt><a href={answer_address(&answer.id)}>{ rich(&answer.question) }</a></dt><dd>{ rich(&answer.model) }</dd></div> }
+        html! { <div><dt><a href={answer_address(&answer.id)}>{ filled(&answer.question) }</a></dt><dd>{ filled(&answer.model) }</dd></div> }
     };
     let content = match answers {
         Some(answers @ [_, ..]) => {

@@ -2,13 +2,10 @@
 
 use yew::prelude::*;
 
-use super::{
-    REAL_CLUSTER_TITLE,
-    sheet::{Sheet, rich},
-};
+use super::{REAL_CLUSTER_TITLE, sheet::Sheet};
 use crate::{
     base::route::RELEASE,
-    views::widgets::{command::use_copy_button, project::project_links},
+    views::widgets::{command::use_copy_button, project::project_links, text::filled},
 };
 
 const INTRODUCTION: &str = "The brokers in this browser tab are Kafka Lab's own implementation of Kafka, on a simulated \
@@ -67,7 +64,7 @@ pub(super) fn sheet() -> Html {
                 { for STEPS.into_iter().map(|step| html! { <Step ..step /> }) }
                 <section class="hb-section">
                     <h2>{ "Platforms, version and licence" }</h2>
-                    <p class="hb-note">{ rich(PLATFORMS) }</p>
+                    <p class="hb-note">{ filled(PLATFORMS) }</p>
                     <p class="hb-note">
                         { format!("This is Kafka Lab {RELEASE}, licensed under Apache-2.0. See also the ") }
                         <a href="LICENSES.txt">{ "third-party licence notices" }</a>{ "." }
@@ -87,7 +84,7 @@ fn Step(props: &StepProps) -> Html {
     html! {
         <section class="hb-section">
             <h2>{ props.title }</h2>
-            <p class="hb-note">{ rich(props.text) }</p>
+            <p class="hb-note">{ filled(props.text) }</p>
             <div class="hb-script"><pre tabindex="0">{ props.script }</pre>{ button }</div>
             { status }
         </section>

@@ -2,10 +2,7 @@
 
 use lab_lessons::{
     course::entry,
-    format::{
-        citation::{Citation, Citations},
-        words::{Inline, inline},
-    },
+    format::citation::{Citation, Citations},
     interview::answers::Link,
 };
 use yew::prelude::*;
@@ -13,6 +10,7 @@ use yew::prelude::*;
 use crate::{
     base::{hooks::use_title, icon::Glyph},
     pages::site::show_top,
+    views::widgets::text::filled,
 };
 
 #[derive(Properties, PartialEq)]
@@ -48,7 +46,7 @@ pub(super) fn Sheet(props: &SheetProps) -> Html {
     html! {
         <>
             <div class="hb-head">
-                <div><span class="ui-label">{ Vec::from_iter(label).join(" · ") }</span><h1 tabindex="-1" ref={heading}>{ rich(&props.title) }</h1></div>
+                <div><span class="ui-label">{ Vec::from_iter(label).join(" · ") }</span><h1 tabindex="-1" ref={heading}>{ filled(&props.title) }</h1></div>
                 <button class="ui-button" onclick={print}><Glyph name="print" />{ "Print" }</button>
             </div>
             if props.is_unknown { <p class="co-notice" role="alert">{ "This link names an entry that the handbook does not have. Try the search." }</p> }
@@ -61,15 +59,15 @@ pub(super) fn Sheet(props: &SheetProps) -> Html {
 pub(super) fn steps(links: &[Link]) -> Html {
     let step = |link: &Link| {
         let title = entry(&link.lesson).map_or("Lesson", |lesson| lesson.title);
-        html! { <div><dt><a href={link.address()}>{ title }</a></dt><dd>{ rich(&link.caption) }</dd></div> }
+        html! { <div><dt><a href={link.address()}>{ title }</a></dt><dd>{ filled(&link.caption) }</dd></div> }
     };
     html! { <section class="hb-section"><h2>{ "In the course" }</h2><dl class="hb-answers">{ for links.iter().map(step) }</dl></section> }
 }
 
 pub(super) fn citations(citations: &Citations) -> Html {
     let item = |prefix: &str, citation: &Citation| match &citation.url {
-        Some(url) => html! { <li>{ prefix }<a href={url.clone()} rel="noopener">{ rich(&citation.text) }</a></li> },
-        None => html! { <li>{ prefix }{ rich(&citation.text) }</li> },
+        Some(url) => html! { <li>{ prefix }<a href={url.clone()} rel="noopener">{ filled(&citation.text) }</a></li> },
+        None => html! { <li>{ prefix }{ filled(&citation.text) }</li> },
     };
     html! {
         if *citations != Citations::default() {
@@ -90,14 +88,4 @@ pub(super) fn unavailable(what: &str, is_loading: bool) -> Html {
             html! { <p class="co-notice" role="alert">{ format!("Could not download {what}. Check your connection and reload the page.") }</p> }
         }
     }
-}
-
-/// Renders `text` as HTML, converting its Markdown-style markup for `code` and **bold**.
-pub(super) fn rich(text: &str) -> Html {
-    let piece = |piece| match piece {
-        Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
-        Inline::Code(text) => html! { <code>{ text }</code> },
-        Inline::Strong(text) => html! { <b>{ text }</b> },
-    };
-    inline(text).into_iter().map(piece).collect()
 }

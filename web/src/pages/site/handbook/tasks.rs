@@ -6,12 +6,12 @@ use yew::prelude::*;
 
 use super::{
     HandbookPage, TASKS_INTRODUCTION, TASKS_TITLE,
-    sheet::{Sheet, rich, steps, unavailable},
+    sheet::{Sheet, steps, unavailable},
     task_address, use_contents,
 };
 use crate::{
     base::{icon::Glyph, route::console_address},
-    views::widgets::command::use_copy_button,
+    views::widgets::{command::use_copy_button, text::filled},
 };
 
 #[derive(Properties, PartialEq)]
@@ -60,15 +60,15 @@ fn entry(task: &Task) -> Html {
 fn details(task: &Task) -> Html {
     html! {
         <>
-            <p class="hb-lead">{ rich(&task.answer.text) }</p>
+            <p class="hb-lead">{ filled(&task.answer.text) }</p>
             <div class="hb-run is-premise">
-                <p>{ rich(&task.premise) }</p>
+                <p>{ filled(&task.premise) }</p>
                 { run_link(task, classes!("is-primary")) }
             </div>
             <section class="hb-section"><h2>{ "The command" }</h2>{ example(&task.answer, "Copy the command") }</section>
             <section class="hb-section is-trap">
                 <h2>{ "The trap" }</h2>
-                <p class="hb-note">{ rich(&task.trap.text) }</p>
+                <p class="hb-note">{ filled(&task.trap.text) }</p>
                 { example(&task.trap, "Copy the command that shows the trap") }
             </section>
             { steps(&task.links) }

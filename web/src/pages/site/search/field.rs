@@ -17,8 +17,6 @@ const SLASH_SCREENS: &str = ".hm-page, .ls-frame, .co-page, .hb-page";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct SearchFieldProps {
-    #[prop_or_default]
-    pub is_large: bool,
     /// Called when the user presses a search shortcut, such as Ctrl+K, while the search field is hidden inside the
     /// header's collapsed menu on a narrow screen. The parent component should then open that menu.
     #[prop_or_default]
@@ -55,12 +53,11 @@ pub(crate) fn SearchField(props: &SearchFieldProps) -> Html {
             }
         }
     });
-    let placeholder = if props.is_large { "Search, or paste an error" } else { "Search" };
     html! {
-        <div class={classes!("se-search", props.is_large.then_some("is-large"))} role="search" ref={root} {onkeydown} {onfocusout}>
+        <div class="se-search" role="search" ref={root} {onkeydown} {onfocusout}>
             <label class="se-field">
                 <Glyph name="search" />
-                <input type="search" aria-label="Search" aria-keyshortcuts="Control+K" {placeholder} autocomplete="off"
+                <input type="search" aria-label="Search" aria-keyshortcuts="Control+K" placeholder="Search" autocomplete="off"
                     autocapitalize="off" spellcheck="false" maxlength={MAX_PASTED_CHARS.to_string()}
                     value={(*query).clone()} ref={input} {oninput} {onfocus} />
                 <kbd aria-hidden="true" data-key="Ctrl K" />

@@ -12,7 +12,7 @@ use crate::{
             canvas::{Canvas, Card, Line},
             context::SceneContext,
         },
-        widgets::log::record::{Chip, Shape},
+        widgets::record::{Chip, Shape},
     },
 };
 

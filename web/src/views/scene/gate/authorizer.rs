@@ -19,7 +19,7 @@ use crate::{
             context::SceneContext,
             widgets,
         },
-        widgets::log::record::Shape,
+        widgets::record::Shape,
     },
 };
 
@@ -96,7 +96,7 @@ fn participant<'a>(cx: &SceneContext<'a>, canvas: &mut Canvas, client: &'a Clien
             if !is_running { <small>{ "Not started" }</small> }
             else if access.is_denied { <small class="sc-warning">{ "Denied" }</small> }
             else if !cx.is_narrow() { <small>{ security::principal(access) }</small> }
-            { widgets::received(cx, &received, cx.pick(Shape::Row, Shape::Letter), false) }
+            { widgets::received(cx, &received, cx.pick(Shape::Row, Shape::Letter)) }
         </>
     };
     let class = if is_running { "gt-party" } else { "gt-party is-absent" };

@@ -48,10 +48,8 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, security: &Securi
         Some(_) => clients.first(),
         None => clients.iter().find(is_exposed).filter(|_| cx.highlights.is_empty()),
     };
-    let column = |(index, (part, glyph, title, short)): (
-        usize,
-        (&'static str, &'static str, &'static str, &'static str),
-    )| {
+    let column = |index: usize| {
+        let (part, glyph, title, short) = CHECKS[index];
         html! {
             <div class={classes!("sc-card", "sc-column", cx.lit(part))} data-part={part} style={format!("--column:{}", index + 2)} aria-hidden="true">
                 <b><Glyph name={glyph} />{ cx.pick(title, short) }</b>
@@ -62,7 +60,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, security: &Securi
         <div key="gate" class="sc-access">
             <div class="sc-gate" style={format!("--rows:{}", 2 * clients.len() + 1)}>
                 <small class="sc-phase is-connection">{ "Once per connection" }</small><small class="sc-phase is-request">{ "On every request" }</small>
-                { for CHECKS.into_iter().enumerate().map(column) }
+                { for (0..CHECKS.len()).map(column) }
                 { for clients.iter().enumerate().map(|(row, client)| client::draw(cx, client, security, row)) }
             </div>
             if more > 0 { <small class="sc-more">{ format!("and {more} more, listed in the inspector") }</small> }
@@ -105,15 +103,16 @@ fn listeners(cx: &SceneContext<'_>, security: &SecurityView) -> Html {
 
 /// Returns the newest failed handshake, failed login or denied request that a server logged, and its age in milliseconds.
 fn last_rejection(cx: &SceneContext<'_>) -> Option<(String, u64)> {
-    cx.last(|event| match &event.kind {
-        EventKind::Security(change) => match &**change {
-            SecurityEvent::AuthenticationFailed { why, .. } | SecurityEvent::TlsFailed { why, .. } => Some(why.clone()),
+    cx.events.iter().rev().find_map(|event| {
+        let EventKind::Security(change) = &event.kind else { return None };
+        let line = match &**change {
+            SecurityEvent::AuthenticationFailed { why, .. } | SecurityEvent::TlsFailed { why, .. } => why.clone(),
             SecurityEvent::Denied { principal, operation, resource, api, .. } => {
-                Some(format!("{principal} was denied {operation} on {resource} ({api} request)"))
+                format!("{principal} was denied {operation} on {resource} ({api} request)")
             }
-            _ => None,
-        },
-        _ => None,
+            _ => return None,
+        };
+        Some((line, cx.view.at.ms_since(event.at)))
     })
 }
 

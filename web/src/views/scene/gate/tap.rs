@@ -17,7 +17,7 @@ use crate::{
             context::SceneContext,
             widgets,
         },
-        widgets::log::record::Shape,
+        widgets::record::Shape,
     },
 };
 

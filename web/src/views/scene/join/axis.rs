@@ -15,7 +15,7 @@ use crate::{
             track::Track,
             widgets,
         },
-        widgets::log::record::{Chip, Shape},
+        widgets::record::{Chip, Shape},
     },
 };
 

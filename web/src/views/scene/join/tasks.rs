@@ -16,7 +16,7 @@ use crate::{
             context::SceneContext,
             controls,
         },
-        widgets::log::record::{Chip, Shape, TileStyle},
+        widgets::record::{Chip, Shape, TileStyle},
     },
 };
 

@@ -13,7 +13,7 @@ use crate::{
             context::SceneContext,
             widgets,
         },
-        widgets::log::record::Shape,
+        widgets::record::Shape,
     },
 };
 

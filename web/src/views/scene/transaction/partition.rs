@@ -13,7 +13,7 @@ use crate::views::{
         context::SceneContext,
         widgets,
     },
-    widgets::log::record::Chip,
+    widgets::record::Chip,
 };
 
 /// Draws `partition` in `area`, with the wires from the producer and from the coordinator.

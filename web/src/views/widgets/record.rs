@@ -6,7 +6,11 @@ use lab_picture::key::KeyStyle;
 use lab_runtime::view::{InTransaction, RecordPreview, RecordView};
 use yew::prelude::*;
 
-use crate::state::{context::use_choose, model::RecordId};
+use crate::state::{
+    context::use_choose,
+    model::RecordId,
+    ui::{Selection, UiAction},
+};
 
 /// The maximum number of characters of a record's key or value that are kept for drawing. More would never fit on its
 /// tile.
@@ -37,10 +41,6 @@ pub(crate) struct Chip {
     pub is_lit: bool,
     /// A label on the upper edge of the record's tile, such as `aborted` or `duplicate`.
     pub tag: Option<&'static str>,
-    /// Text that follows the label, such as the names of the applications for which the record was late.
-    pub tag_detail: Option<String>,
-    /// The record's delivery state in a share group, for its accessible name and tooltip.
-    pub state: Option<String>,
 }
 
 impl Chip {
@@ -90,9 +90,7 @@ impl Chip {
             TileStyle::Solid => "",
         };
         let tag = self.tag.map(|tag| format!(", {tag}")).unwrap_or_default();
-        let detail = self.tag_detail.as_ref().map(|detail| format!(": {detail}")).unwrap_or_default();
-        let delivery = self.state.as_ref().map(|state| format!(", {state}")).unwrap_or_default();
-        format!("{key}, value {}{state}{tag}{detail}{delivery}", self.value)
+        format!("{key}, value {}{state}{tag}", self.value)
     }
 
     fn classes(&self, shape: Shape, key: &KeyStyle) -> Classes {
@@ -128,7 +126,7 @@ impl Chip {
             <>
                 if has_key { <span class="sc-key" aria-hidden={hidden}><i>{ &key.letter }</i>if let Some(name) = name { <span>{ name }</span> }</span> }
                 if let Some(value) = value { <b aria-hidden={hidden}>{ value }</b> }
-                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if tag == FAILED { "!" } else if shape == Shape::Letter { &tag[..1] } else { tag } }if let Some(detail) = &self.tag_detail { { ": " }{ detail } }</em> }
+                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if tag == FAILED { "!" } else if shape == Shape::Letter { &tag[..1] } else { tag } }</em> }
             </>
         }
     }
@@ -208,7 +206,7 @@ pub(crate) fn Placed(props: &PlacedProps) -> Html {
         return html! { <span {class} {style} data-part={part}>{ chip.content(shape, &key, false) }</span> };
     };
     let label = format!("Offset {}: {}", id.offset, chip.description());
-    let onclick = super::inspect(&choose, id);
+    let onclick = move |_| choose.dispatch(UiAction::Select(Selection::Record(id.clone())));
     html! {
         <button {class} {style} {onclick} data-part={part} title={label.clone()} tabindex={if *is_tab_stop { "0" } else { "-1" }}>
             <span class="hide">{ label }</span>{ chip.content(shape, &key, true) }
