@@ -53,7 +53,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas) -> f64 {
             Some(_) => "has no leader that reports its bytes".to_owned(),
         };
         let area = rect(0.0, top, cx.width, (cx.height - top).max(120.0));
-        canvas.card(cx, Card::new("batch", area, "sc-card sc-empty is-absent"), html! { { format!("{name} {why}.") } });
+        canvas.card(Card::new("batch", area, "sc-card sc-empty is-absent"), html! { { format!("{name} {why}.") } });
         return area.bottom();
     };
     let (highlights, pointed) = (cx.highlights.to_vec(), cx.pointed.cloned());
@@ -81,11 +81,11 @@ fn draw_producer(cx: &SceneContext<'_>, canvas: &mut Canvas, view: &ProducerView
         <>
             { widgets::title("producer", name.clone(), aside) }
             { producers::latest_failure(view) }
-            if !view.foreign { { controls::process(cx, view.id, &format!("producer {}", view.name), view.process) } }
+            { controls::producer(cx, view) }
         </>
     };
     let class = classes!("sc-card", widgets::process_class(view.process));
-    canvas.card(cx, Card::new("producer", area, class).named(name, acked).of_node(view.id), content);
+    canvas.card(Card::new("producer", area, class).named(name, acked).of_node(view.id), content);
 }
 
 /// Describes a clock that is `ms` ahead, in the largest unit that divides it.

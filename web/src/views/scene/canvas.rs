@@ -1,8 +1,11 @@
 //! The layers of a scene, back to front: cards, wires and marks. It also collects the routes of flights.
 
 use lab_common::id::NodeId;
-use lab_drawing::geometry::{Path, Point, Rect};
-use lab_drawing::{Block, BlockKind};
+use lab_drawing::{
+    Block, BlockKind,
+    geometry::{Path, Point, Rect},
+};
+use lab_lessons::format::scene::Part;
 use lab_picture::{
     frame::Flight,
     place::{COUNTDOWN, Place},
@@ -19,6 +22,9 @@ const CONTENT_INSET_PX: f64 = 6.0;
 
 #[derive(Default)]
 pub(super) struct Canvas {
+    /// The parts that are highlighted or pointed at.
+    lit: Vec<Part>,
+    flights: Vec<Flight>,
     cards: Vec<Html>,
     wires: Vec<Html>,
     marks: Vec<Html>,
@@ -73,7 +79,17 @@ pub(super) enum Line {
 }
 
 impl Canvas {
-    pub(super) fn card(&mut self, cx: &SceneContext<'_>, card: Card, content: Html) {
+    pub(super) fn new(cx: &SceneContext<'_>) -> Self {
+        let lit = cx.highlights.iter().chain(cx.pointed).cloned().collect();
+        Self { lit, flights: cx.flights.iter().copied().cloned().collect(), ..Self::default() }
+    }
+
+    fn lit(&self, part: &str) -> Option<&'static str> {
+        let part = Part::parse(part);
+        self.lit.iter().any(|lit| lit.matches(&part)).then_some("is-lit")
+    }
+
+    pub(super) fn card(&mut self, card: Card, content: Html) {
         let Card { part, rect, class, name, node } = card;
         self.nodes.extend(node);
         let title = name.as_ref().map_or("", |(name, _)| name);
@@ -84,7 +100,7 @@ impl Canvas {
         let style = if node.is_some() { rect.unstacked_style() } else { rect.style() };
         let (role, (label, description)) = (name.is_some().then_some("group"), name.unzip());
         self.cards.push(html! {
-            <div key={part.clone()} class={classes!("sc-placed", class, cx.lit(&part))} {style} data-part={part.clone()}
+            <div key={part.clone()} class={classes!("sc-placed", class, self.lit(&part))} {style} data-part={part.clone()}
                 {role} aria-label={label} aria-description={description.filter(|text| !text.is_empty())} data-node={node.map(|node| node.to_string())}>
                 { content }
             </div>
@@ -94,20 +110,19 @@ impl Canvas {
     /// Adds a small card with an icon and a title.
     pub(super) fn part(
         &mut self,
-        cx: &SceneContext<'_>,
         [part, title]: [&str; 2],
         [glyph, class]: [&'static str; 2],
         rect: Rect,
         content: Html,
     ) {
         let card = Card::new(part, rect, classes!("sc-card", "sc-inner", class)).named(title, "");
-        self.card(cx, card, html! { <>{ widgets::title(glyph, title.to_owned(), Html::default()) }{ content }</> });
+        self.card(card, html! { <>{ widgets::title(glyph, title.to_owned(), Html::default()) }{ content }</> });
     }
 
     /// Adds a boundary around other parts, which wires may cross.
-    pub(super) fn area(&mut self, cx: &SceneContext<'_>, [part, title]: [&str; 2], rect: Rect, aside: Html) {
+    pub(super) fn area(&mut self, [part, title]: [&str; 2], rect: Rect, aside: Html) {
         let heading = html! { <div class="sc-heading"><b>{ title }</b>{ aside }</div> };
-        self.card(cx, Card::new(part, rect, "sc-set"), heading);
+        self.card(Card::new(part, rect, "sc-set"), heading);
         self.landmark("", Rect { h: 34.0, ..rect });
     }
 
@@ -142,9 +157,9 @@ impl Canvas {
     }
 
     /// Adds a few words on a wire.
-    pub(super) fn label(&mut self, cx: &SceneContext<'_>, part: &str, center: Point, text: &str) {
+    pub(super) fn label(&mut self, part: &str, center: Point, text: &str) {
         self.landmark("", Rect::around(center, (8.0 * text.len() as f64, 18.0)));
-        self.mark(cx, part, Rect::around(center, (0.0, 18.0)), "sc-label", html! { <span>{ text }</span> });
+        self.mark(part, Rect::around(center, (0.0, 18.0)), "sc-label", html! { <span>{ text }</span> });
     }
 
     /// Adds a box to the diagram's bottom layer, using HTML that the caller provides. The HTML must have a Yew `key`.
@@ -154,10 +169,10 @@ impl Canvas {
 
     /// Adds a label or marker with `content` at `rect`, drawn above the diagram's connecting lines. `part` is a unique
     /// identifier by which lessons can highlight the marker. The marker moves smoothly when its position changes.
-    pub(super) fn mark(&mut self, cx: &SceneContext<'_>, part: &str, rect: Rect, class: &'static str, content: Html) {
+    pub(super) fn mark(&mut self, part: &str, rect: Rect, class: &'static str, content: Html) {
         self.solid_landmark(part, rect);
         self.marks.push(html! {
-            <div key={part.to_owned()} class={classes!("sc-placed", class, cx.lit(part))} style={rect.style()} data-part={part.to_owned()}>{ content }</div>
+            <div key={part.to_owned()} class={classes!("sc-placed", class, self.lit(part))} style={rect.style()} data-part={part.to_owned()}>{ content }</div>
         });
     }
 
@@ -180,10 +195,10 @@ impl Canvas {
     }
 
     /// Draws `wire` as broken, with a cross at its midpoint. `key` must be unique among the broken wires.
-    pub(super) fn broken(&mut self, cx: &SceneContext<'_>, key: &str, wire: &Path) {
+    pub(super) fn broken(&mut self, key: &str, wire: &Path) {
         self.wire(wire, Line::Broken);
         let place = Rect::around(wire.at(0.5), (24.0, 24.0));
-        self.mark(cx, &format!("fault:{key}"), place, "sc-fault", html! { <Glyph name="x" /> });
+        self.mark(&format!("fault:{key}"), place, "sc-fault", html! { <Glyph name="x" /> });
     }
 
     /// Lets `flight` travel along `wire`.
@@ -192,9 +207,9 @@ impl Canvas {
     }
 
     /// Draws the wire between two parts, with the flights on it.
-    pub(super) fn link(&mut self, cx: &SceneContext<'_>, ends: [&str; 2], wire: &Path, line: Line) {
-        let is_busy = self.carry(cx, ends, wire);
-        let is_returning = is_busy && cx.flights.iter().all(|flight| flight.to != Place::Part(ends[1].into()));
+    pub(super) fn link(&mut self, ends: [&str; 2], wire: &Path, line: Line) {
+        let is_busy = self.carry(ends, wire);
+        let is_returning = is_busy && self.flights.iter().all(|flight| flight.to != Place::Part(ends[1].into()));
         self.wire(
             &if is_returning { wire.reversed() } else { wire.clone() },
             if is_busy { Line::Flowing } else { line },
@@ -202,9 +217,10 @@ impl Canvas {
     }
 
     /// Lets a step's flights between two parts travel along `wire`, in either direction. Returns whether there are any.
-    pub(super) fn carry(&mut self, cx: &SceneContext<'_>, ends: [&str; 2], wire: &Path) -> bool {
+    pub(super) fn carry(&mut self, ends: [&str; 2], wire: &Path) -> bool {
         let ends = ends.map(|part| Place::Part(part.into()));
-        let flights: Vec<_> = cx.flights.iter().filter(|it| ends.contains(&it.from) && ends.contains(&it.to)).collect();
+        let is_between = |it: &&Flight| ends.contains(&it.from) && ends.contains(&it.to);
+        let flights = Vec::from_iter(self.flights.iter().filter(is_between).cloned());
 
         // Records that travel together follow each other.
         let spacing = (wire.length() / flights.len() as f64).min(SPACING_PX);

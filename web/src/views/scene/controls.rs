@@ -3,7 +3,7 @@
 use lab_common::id::{NodeId, NodeKind};
 use lab_runtime::{
     trace::Names,
-    view::{Action, ProcessState},
+    view::{Action, ConsumerView, NodeView, ProcessState, ProducerView},
 };
 use yew::prelude::*;
 
@@ -15,23 +15,13 @@ use crate::{base::icon::Glyph, state::lab::SandboxCommand};
 pub(super) fn process(cx: &SceneContext<'_>, node: NodeId, name: &str, state: ProcessState) -> Html {
     let runs = state != ProcessState::Down;
     let is_consumer = cx.view.kind(node) == Some(NodeKind::Consumer);
+    let can_pause = matches!(state, ProcessState::Alive | ProcessState::Stopping);
+    let can_remove = state == ProcessState::Alive && is_consumer;
     let buttons = [
-        (
-            "pause",
-            "Pause",
-            "pause",
-            matches!(state, ProcessState::Alive | ProcessState::Stopping),
-            Action::Pause { node },
-        ),
+        ("pause", "Pause", "pause", can_pause, Action::Pause { node }),
         ("resume", "Resume", "play", state == ProcessState::Paused, Action::Resume { node }),
         ("stop", "Stop", "power", runs && state != ProcessState::Stopping, Action::Stop { node }),
-        (
-            "remove-consumer",
-            "Remove",
-            "x",
-            state == ProcessState::Alive && is_consumer,
-            Action::RemoveConsumer { consumer: node },
-        ),
+        ("remove-consumer", "Remove", "x", can_remove, Action::RemoveConsumer { consumer: node }),
         ("kill", "Kill", "bolt", runs, Action::Kill { node }),
         ("start", "Start", "play", !runs, Action::Start { node }),
     ];
@@ -49,6 +39,18 @@ pub(super) fn process(cx: &SceneContext<'_>, node: NodeId, name: &str, state: Pr
         button(cx, action, format!("{word} {name}"), glyph, is_single.then_some(word))
     });
     html! { <div class={classes!("sc-controls", is_single.then_some("is-single"))}>{ for buttons }</div> }
+}
+
+pub(super) fn broker(cx: &SceneContext<'_>, node: &NodeView) -> Html {
+    process(cx, node.id, &format!("broker {}", node.id), node.process)
+}
+
+pub(super) fn producer(cx: &SceneContext<'_>, view: &ProducerView) -> Option<Html> {
+    (!view.foreign).then(|| process(cx, view.id, &format!("producer {}", view.name), view.process))
+}
+
+pub(super) fn consumer(cx: &SceneContext<'_>, view: &ConsumerView) -> Option<Html> {
+    (!view.foreign).then(|| process(cx, view.id, &format!("consumer {}", view.name), view.process))
 }
 
 /// Renders a button that only the Sandbox has. It shows `verb`, and its accessible name adds `object`.

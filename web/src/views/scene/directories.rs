@@ -63,7 +63,7 @@ fn wired(cx: &SceneContext<'_>, canvas: &mut Canvas, brokers: &[(&NodeView, &Bro
     let column = |index| rect(0.0, top, cx.width, height - top - 26.0).column(index, brokers.len(), cx.pick(18.0, 4.0));
     let leader = brokers.iter().position(|(node, _)| cx.partition(name).is_some_and(|it| it.leader == node.id.0));
     let producer = rect(cx.width / 2.0 - cx.pick(70.0, 44.0), 0.0, cx.pick(140.0, 88.0), 32.0);
-    canvas.part(cx, ["producer", "Producer"], ["producer", "is-line"], producer, Html::default());
+    canvas.part(["producer", "Producer"], ["producer", "is-line"], producer, Html::default());
 
     for (index, (node, broker)) in brokers.iter().enumerate() {
         let area = column(index);
@@ -80,7 +80,7 @@ fn wired(cx: &SceneContext<'_>, canvas: &mut Canvas, brokers: &[(&NodeView, &Bro
         if let Some((from, to)) = broker.replicas.iter().find_map(|it| it.directory.zip(it.future.as_ref())) {
             let wire = Path::across(disk(from), disk(to.directory));
             canvas.wire(&wire, Line::Flowing);
-            canvas.label(cx, &format!("move:{}", node.id), (area.center().0 + 30.0, wire.at(0.5).1), "Copy");
+            canvas.label(&format!("move:{}", node.id), (area.center().0 + 30.0, wire.at(0.5).1), "Copy");
         }
 
         let Some(leader) = leader else { continue };
@@ -94,12 +94,12 @@ fn wired(cx: &SceneContext<'_>, canvas: &mut Canvas, brokers: &[(&NodeView, &Bro
             } else {
                 vec![(edge, 16.0), (x, 16.0), (x, top)]
             };
-            canvas.link(cx, ["producer", &part], &Path::through(&way), line);
+            canvas.link(["producer", &part], &Path::through(&way), line);
         } else if cx.partition(name).is_some_and(|it| it.replicas.contains(&node.id)) {
             let from = column(leader).center().0;
             let wire =
                 Path::through(&[(from, area.bottom()), (from, height - 8.0), (x, height - 8.0), (x, area.bottom())]);
-            canvas.link(cx, [&format!("broker:{}", brokers[leader].0.id), &part], &wire, line);
+            canvas.link([&format!("broker:{}", brokers[leader].0.id), &part], &wire, line);
         }
     }
     height + 24.0
@@ -111,15 +111,12 @@ fn heading(cx: &SceneContext<'_>, canvas: &mut Canvas, node: &NodeView, row: Rec
     let content = html! {
         <>
             <div class="tr-name">{ widgets::title("broker", name.clone(), Html::default()) }<small class="dr-state">{ state }</small></div>
-            { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
+            { controls::broker(cx, node) }
         </>
     };
     let class = classes!("sc-card", "dr-broker", widgets::process_class(node.process));
-    canvas.card(
-        cx,
-        Card::new(format!("broker:{}", node.id), row, class).named(name, description).of_node(node.id),
-        content,
-    );
+    let card = Card::new(format!("broker:{}", node.id), row, class);
+    canvas.card(card.named(name, description).of_node(node.id), content);
 }
 
 struct Directory<'a> {
@@ -161,7 +158,7 @@ impl Directory<'_> {
             </>
         };
         let class = classes!("sc-card", "dr-directory", is_failed.then_some("is-down"));
-        canvas.card(cx, Card::new(format!("directory:{id}/{}", self.number), card, class).named(name, state), content);
+        canvas.card(Card::new(format!("directory:{id}/{}", self.number), card, class).named(name, state), content);
     }
 
     /// Renders the Sandbox's button. Kafka notices a new disk only when it starts, so a broker must be down to get one.
@@ -171,12 +168,8 @@ impl Directory<'_> {
             (false, ProcessState::Alive) => (DirectoryFault::Fail, "Fail", "bolt"),
             _ => return Html::default(),
         };
-        controls::sandbox(
-            cx,
-            Action::Directory { node: self.node.id, directory: self.number, fault },
-            (verb, name),
-            glyph,
-        )
+        let action = Action::Directory { node: self.node.id, directory: self.number, fault };
+        controls::sandbox(cx, action, (verb, name), glyph)
     }
 
     /// Returns a line for each replica, with those of the scene's partition and topic first.
@@ -192,14 +185,11 @@ impl Directory<'_> {
                 } else {
                     cx.pick(format!("Future replica, at offset {note}"), note)
                 };
-                let line = self.line(
-                    cx,
+                let end = html! { <small>{ note }</small> };
+                items.push((
                     &replica.name,
-                    ("future", "is-future"),
-                    future.size_bytes,
-                    html! { <small>{ note }</small> },
-                );
-                items.push((&replica.name, line));
+                    self.line(cx, &replica.name, ("future", "is-future"), future.size_bytes, end),
+                ));
             }
         }
         items.extend(self.view.offline.iter().map(|name| (name, offline(name))));
@@ -214,12 +204,8 @@ impl Directory<'_> {
         let id: NodeId = self.node.id;
         let leads = cx.partition(&replica.name).is_some_and(|partition| partition.leader == id.0);
         // The inspector offers every target. Here, one button per broker keeps the controls few.
-        let target = directories::moves(id, self.broker, replica).into_iter().next();
-        let target = if replica.name == cx.subject.partition && self.node.process == ProcessState::Alive {
-            target
-        } else {
-            None
-        };
+        let can_move = replica.name == cx.subject.partition && self.node.process == ProcessState::Alive;
+        let target = if can_move { directories::moves(id, self.broker, replica).into_iter().next() } else { None };
         let end = html! {
             <>
                 if leads { <Glyph name="crown" /><span class="hide">{ "leader" }</span> }

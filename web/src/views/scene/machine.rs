@@ -111,15 +111,12 @@ fn process(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, node: &N
     let heading = html! {
         <>
             <div class="sc-heading"><Glyph name="broker" /><b>{ &name }</b>{ "· JVM" }<small>{ cx.pick("A model of Apache Kafka's broker", "A model") }</small></div>
-            { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
+            { controls::broker(cx, node) }
         </>
     };
     let class = classes!("sc-set", widgets::process_class(node.process));
-    canvas.card(
-        cx,
-        Card::new(format!("broker:{}", node.id), layout.process, class).named(name, description).of_node(node.id),
-        heading,
-    );
+    let card = Card::new(format!("broker:{}", node.id), layout.process, class);
+    canvas.card(card.named(name, description).of_node(node.id), heading);
     let threads = |count: usize| html! { <div class="sc-threads" aria-hidden="true">{ for (0..count).map(|_| html! { <Glyph name="threads" /> }) }</div> };
     let network = html! {
         <div class="sc-network">
@@ -128,29 +125,18 @@ fn process(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, node: &N
                 if !cx.is_narrow() { <small>{ "Copy the records in, encrypt them, and copy them out" }</small> }</div>
         </div>
     };
-    canvas.part(
-        cx,
-        ["network-threads", cx.pick("Network threads", "Network")],
-        ["threads", ""],
-        layout.network,
-        network,
-    );
+    canvas.part(["network-threads", cx.pick("Network threads", "Network")], ["threads", ""], layout.network, network);
     let waiting = node.broker.as_ref().map_or(0, |broker| broker.delayed_produces);
     let queue = html! { if !cx.is_narrow() { <small>{ "Requests wait here for a free handler." }</small> } };
-    canvas.part(cx, ["request-queue", cx.pick("Request queue", "Queue")], ["menu", ""], layout.queue, queue);
+    canvas.part(["request-queue", cx.pick("Request queue", "Queue")], ["menu", ""], layout.queue, queue);
     let handlers = html! { <>{ threads(cx.pick(HANDLER_THREADS, 4)) }if waiting > 0 && !cx.is_narrow() { <small>{ format!("{} waiting for followers", count(waiting, "write")) }</small> }</> };
-    canvas.part(cx, ["handlers", cx.pick("Request handlers", "Handlers")], ["threads", ""], layout.handlers, handlers);
+    canvas.part(["handlers", cx.pick("Request handlers", "Handlers")], ["threads", ""], layout.handlers, handlers);
 }
 
 fn kernel(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, node: &NodeView, log: &ReplicaView) {
-    canvas.area(cx, ["kernel", "Kernel"], layout.kernel, Html::default());
-    canvas.part(
-        cx,
-        ["socket", "Socket"],
-        ["plug", ""],
-        layout.socket,
-        html! { if !cx.is_narrow() { <code>{ &node.address }</code> } },
-    );
+    canvas.area(["kernel", "Kernel"], layout.kernel, Html::default());
+    let address = html! { if !cx.is_narrow() { <code>{ &node.address }</code> } };
+    canvas.part(["socket", "Socket"], ["plug", ""], layout.socket, address);
     let (area, (slot, inset)) = (layout.cache, cx.pick((52.0, 16.0), (28.0, 8.0)));
     let row = rect(inset, cx.pick(area.h - slot - 46.0, area.h - slot - 26.0), area.w - 2.0 * inset, slot);
     let axis = Axis::across(row, slot, cx.pick(6.0, 3.0), cx.extent(&log.name, 0));
@@ -164,7 +150,7 @@ fn kernel(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, node: &No
             { widgets::offset_labels(&axis, log.log_end_offset, slot) }
         </>
     };
-    canvas.part(cx, ["page-cache", "Page cache"], ["memory", ""], area, content);
+    canvas.part(["page-cache", "Page cache"], ["memory", ""], area, content);
 }
 
 fn disk(cx: &SceneContext<'_>, canvas: &mut Canvas, area: Rect, log: &ReplicaView) {
@@ -178,26 +164,26 @@ fn disk(cx: &SceneContext<'_>, canvas: &mut Canvas, area: Rect, log: &ReplicaVie
             <small>{ flushed }</small>
         </>
     };
-    canvas.part(cx, ["disk", "Disk"], ["disk", ""], area, content);
+    canvas.part(["disk", "Disk"], ["disk", ""], area, content);
 }
 
 fn clients(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout) {
     let producers: Vec<_> = cx.view.producers().collect();
     let acked: u64 = producers.iter().map(|producer| producer.acked).sum();
     let content = html! { <small>{ format!("{acked} {}", cx.pick("acknowledged", "acked")) }</small> };
-    canvas.part(cx, ["producer", widgets::producers_title(&producers)], ["producer", ""], layout.producer, content);
+    canvas.part(["producer", widgets::producers_title(&producers)], ["producer", ""], layout.producer, content);
     let Some(consumer) = widgets::consumers_of(cx, &cx.subject.partition.topic).into_iter().next() else { return };
     let name = format!("Consumer {}", consumer.name);
     let content = html! {
         <>
             { widgets::title("consumer", cx.pick(name.clone(), "Consumer".into()), Html::default()) }
             <small>{ widgets::consumer_state(consumer).map_or_else(|| format!("{} read", consumer.read), String::from) }</small>
-            if !consumer.foreign { { controls::process(cx, consumer.id, &format!("consumer {}", consumer.name), consumer.process) } }
+            { controls::consumer(cx, consumer) }
         </>
     };
     let class = classes!("sc-card", "sc-inner", widgets::consumer_class(consumer));
     let card = Card::new(format!("consumer:{}", consumer.name), layout.consumer, class);
-    canvas.card(cx, card.named(name, "").of_node(consumer.id), content);
+    canvas.card(card.named(name, "").of_node(consumer.id), content);
 }
 
 fn wires(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, broker: NodeId) {
@@ -212,24 +198,12 @@ fn wires(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, broker: No
     let middle = (f64::midpoint(layout.socket.right(), layout.cache.x), layout.socket.center().1);
     let label = html! { <><b>{ "Zero-copy" }</b>if !cx.is_narrow() { <code>{ "sendfile()" }</code> }</> };
     let size = cx.pick((110.0, 48.0), (70.0, 20.0));
-    canvas.mark(cx, "zero-copy", Rect::around((middle.0, middle.1 + size.1 / 2.0 + 6.0), size), "sc-way", label);
+    canvas.mark("zero-copy", Rect::around((middle.0, middle.1 + size.1 / 2.0 + 6.0), size), "sc-way", label);
     if !cx.is_narrow() {
-        let beside = |(x, y): Point| rect(x + 10.0, y - 10.0, 110.0, 20.0);
-        let between = |above: Rect, below: Rect| f64::midpoint(above.bottom(), below.y);
-        canvas.mark(
-            cx,
-            "label:append",
-            beside((write[4][0].0, between(layout.process, layout.kernel))),
-            "sc-leg",
-            "Appends".into(),
-        );
-        canvas.mark(
-            cx,
-            "label:flush",
-            beside((flush, between(layout.kernel, layout.disk))),
-            "sc-leg",
-            "Flushed later".into(),
-        );
+        let beside =
+            |x: f64, above: Rect, below: Rect| rect(x + 10.0, above.bottom().midpoint(below.y) - 10.0, 110.0, 20.0);
+        canvas.mark("label:append", beside(write[4][0].0, layout.process, layout.kernel), "sc-leg", "Appends".into());
+        canvas.mark("label:flush", beside(flush, layout.kernel, layout.disk), "sc-leg", "Flushed later".into());
     }
     for flight in cx.flights.iter().filter(|it| [it.transfer.sender, it.transfer.receiver].contains(&broker)) {
         let route = match flight.transfer.channel {

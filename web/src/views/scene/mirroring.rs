@@ -114,7 +114,7 @@ impl<'a> Picture<'a> {
             && has_pin
         {
             let text = format!("{group} committed {committed}");
-            self.pin(cx, canvas, "committed-offset:primary", (self.boundary(committed), self.log.y), text);
+            self.pin(canvas, "committed-offset:primary", (self.boundary(committed), self.log.y), text);
         }
     }
 
@@ -130,16 +130,16 @@ impl<'a> Picture<'a> {
         let content = html! {
             <div><Glyph name="broker" /><b>{ name }</b><small class={tone}>{ state }</small><code>{ partition.to_owned() }</code></div>
         };
-        canvas.card(cx, card.named(format!("Cluster {name}"), state), content);
+        canvas.card(card.named(format!("Cluster {name}"), state), content);
     }
 
     /// Draws a group's offset as a flag above the boundary at `x`, with its text on the side that has more space.
-    fn pin(&self, cx: &SceneContext<'_>, canvas: &mut Canvas, part: &str, (x, y): (f64, f64), text: String) {
+    fn pin(&self, canvas: &mut Canvas, part: &str, (x, y): (f64, f64), text: String) {
         let width = 8.0 * text.chars().count() as f64 + 30.0;
         let is_leftwards = x - self.log.x > self.log.right() - x;
         let (left, class) = if is_leftwards { (x - width + 10.0, "mr-pin is-leftwards") } else { (x - 10.0, "mr-pin") };
         let content = html! { <><Glyph name="mark" /><span>{ text }</span></> };
-        canvas.mark(cx, part, rect(left.max(4.0), y - 24.0, width, 22.0), class, content);
+        canvas.mark(part, rect(left.max(4.0), y - 24.0, width, 22.0), class, content);
     }
 
     /// Draws the records that the backup lacks: waiting to be copied, or lost if the primary is down.

@@ -143,7 +143,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             captured: &captured,
             produced: OnceCell::new(),
         };
-        let mut canvas = Canvas::default();
+        let mut canvas = Canvas::new(&cx);
         let height = draw(&cx, &mut canvas);
         event = canvas.event.take();
         let width = cx.width;
@@ -208,6 +208,6 @@ fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas) -> f64 {
 /// CSS pixels.
 fn empty(cx: &SceneContext<'_>, canvas: &mut Canvas, why: &'static str) -> f64 {
     let card = canvas::Card::new("empty", rect(0.0, 0.0, cx.width, 120.0), "sc-card sc-empty is-absent");
-    canvas.card(cx, card, html! { { why } });
+    canvas.card(card, html! { { why } });
     120.0
 }

@@ -81,7 +81,7 @@ fn broker(cx: &SceneContext<'_>, node: &NodeView) -> Html {
                 </div>
             }
             <p class={cx.lit(&disk)} data-part={disk.clone()}><span>{ "Disk" }</span><b>{ bytes(node.broker.as_ref().map_or(0, |it| it.disk_bytes())) }</b></p>
-            { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
+            { controls::broker(cx, node) }
         </div>
     }
 }

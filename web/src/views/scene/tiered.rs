@@ -151,7 +151,7 @@ fn remote_tier(
     };
     let description = fault.iter().cloned().chain(tiered::description(log)).collect::<Vec<_>>().join(", ");
     let class = classes!("sc-card", "tr-row", "is-remote", fault.map(|_| "is-paused"));
-    canvas.card(cx, Card::new("remote-tier", layout.remote, class).named("Remote tier", description), content);
+    canvas.card(Card::new("remote-tier", layout.remote, class).named("Remote tier", description), content);
 }
 
 fn broker(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, partition: &PartitionView, node: &NodeView) {
@@ -163,10 +163,8 @@ fn broker(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, partition
         _ if partition.isr.contains(&node.id) => "Follower",
         _ => "Out of sync",
     };
-    let log = cx
-        .view
-        .replica(node.id, &partition.name)
-        .filter(|_| super::directories::disk_fault(cx, node.id, None).is_none());
+    let has_disk = super::directories::disk_fault(cx, node.id, None).is_none();
+    let log = if has_disk { cx.view.replica(node.id, &partition.name) } else { None };
     let tier = cx.log(&partition.name).and_then(|leader| leader.tiered.as_deref());
     let (part, (name, description)) =
         (format!("local-start:{}", node.id), mirror::broker(cx.view, node, &cx.headlines));
@@ -184,17 +182,14 @@ fn broker(cx: &SceneContext<'_>, canvas: &mut Canvas, layout: &Layout, partition
                 }
             </div>
             { tiles }
-            { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
+            { controls::broker(cx, node) }
         </>
     };
     let class =
         classes!("sc-card", "tr-row", (role == "Leader").then_some("is-leader"), widgets::process_class(node.process));
     let description = description + &log.map(|log| format!(", {}", tiered::local_description(log))).unwrap_or_default();
-    canvas.card(
-        cx,
-        Card::new(format!("broker:{}", node.id), row, class).named(name, description).of_node(node.id),
-        content,
-    );
+    let card = Card::new(format!("broker:{}", node.id), row, class);
+    canvas.card(card.named(name, description).of_node(node.id), content);
 }
 
 /// Draws the link to the remote tier, the backlog of uploads, and the uploads and reads that are in flight.
@@ -210,7 +205,7 @@ fn transfers(
     let x = layout.x(cx, (tier.highest_remote_offset + 1).max(tier.local_log_start_offset));
     let is_broken = !tiered::is_available(store.fault);
     match is_broken {
-        true => canvas.broken(cx, "upload", &upward(x, first.y)),
+        true => canvas.broken("upload", &upward(x, first.y)),
         false => canvas.wire(&upward(x, first.y), Line::Idle),
     }
     let (width, middle) = (cx.pick(200.0, 140.0), f64::midpoint(layout.remote.bottom(), first.y));
@@ -222,7 +217,7 @@ fn transfers(
             html! { <span class={is_broken.then_some("sc-warning")}>{ format!("Backlog: {}", count(backlog as usize, "segment")) }</span> }
         }
     };
-    canvas.mark(cx, "backlog", place, if is_left { "tr-leg is-left" } else { "tr-leg" }, label);
+    canvas.mark("backlog", place, if is_left { "tr-leg is-left" } else { "tr-leg" }, label);
     for flight in cx.flying(Channel::External) {
         let x = layout.x(cx, flight.transfer.offsets.start);
         let wire = upward(x, first.y);
@@ -237,7 +232,7 @@ fn transfers(
         };
         let (is_read, wire) = (operation.kind == RemoteOperation::Get, upward(layout.x(cx, offset), row.y));
         if is_read && is_broken {
-            canvas.broken(cx, &format!("read {} {offset} {}", operation.node, operation.since.0), &wire);
+            canvas.broken(&format!("read {} {offset} {}", operation.node, operation.since.0), &wire);
         } else if !is_broken && operation.kind != RemoteOperation::Delete {
             let (wire, word) = if is_read { (wire.reversed(), "Remote read") } else { (wire, "Upload") };
             canvas.wire(&wire, Line::Flowing);
@@ -247,7 +242,7 @@ fn transfers(
                 && cx.flying(Channel::External).next().is_none()
             {
                 let part = format!("operation:{} {offset} {}", operation.node, operation.since.0);
-                canvas.mark(cx, &part, Rect::around(wire.at(0.5), (104.0, 24.0)), "tr-operation", word.into());
+                canvas.mark(&part, Rect::around(wire.at(0.5), (104.0, 24.0)), "tr-operation", word.into());
             }
         }
     }
@@ -301,12 +296,12 @@ fn consumer(cx: &SceneContext<'_>, canvas: &mut Canvas, log: &ReplicaView, card:
             { widgets::title("consumer", name.clone(), Html::default()) }
             <small>{ state.clone() }</small>
             if !cx.is_narrow() { <small>{ reads }</small> }
-            if !view.foreign { { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) } }
+            { controls::consumer(cx, view) }
         </>
     };
     let class = classes!("sc-card", "tr-client", widgets::consumer_class(view));
     let card = Card::new(format!("consumer:{}", view.name), card, class);
-    canvas.card(cx, card.named(name, state.unwrap_or_default()).of_node(view.id), content);
+    canvas.card(card.named(name, state.unwrap_or_default()).of_node(view.id), content);
     Some(view.id)
 }
 
@@ -325,7 +320,7 @@ fn policy(cx: &SceneContext<'_>, canvas: &mut Canvas, log: &ReplicaView, card: R
             <small>{ "In total: " }<b>{ total }</b></small>
         </>
     };
-    canvas.card(cx, Card::new("policy", card, "sc-card tr-client").named("Retention", ""), content);
+    canvas.card(Card::new("policy", card, "sc-card tr-client").named("Retention", ""), content);
 }
 
 fn producer(cx: &SceneContext<'_>, canvas: &mut Canvas, card: Rect) {
@@ -334,5 +329,5 @@ fn producer(cx: &SceneContext<'_>, canvas: &mut Canvas, card: Rect) {
     let content = html! {
         <>{ widgets::title("producer", title, Html::default()) }<small>{ format!("{acked} {}", cx.pick("acknowledged", "acked")) }</small></>
     };
-    canvas.card(cx, Card::new("producer", card, "sc-card tr-client").named(title, ""), content);
+    canvas.card(Card::new("producer", card, "sc-card tr-client").named(title, ""), content);
 }

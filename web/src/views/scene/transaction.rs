@@ -114,7 +114,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas) -> f64 {
     for (name, y) in logs.into_iter().filter(|(name, _)| consumer.positions.iter().any(|it| it.name == **name)) {
         let x = card.right() + gutter * 0.4;
         let wire = Path::through(&[(card.right(), y), (x, y), (x, card.center().1), (card.right(), card.center().1)]);
-        canvas.link(cx, [&format!("partition:{name}"), &format!("reader:{}", consumer.id)], &wire, Line::Idle);
+        canvas.link([&format!("partition:{name}"), &format!("reader:{}", consumer.id)], &wire, Line::Idle);
     }
     card.bottom()
 }
@@ -139,12 +139,12 @@ fn draw_brokers(cx: &SceneContext<'_>, canvas: &mut Canvas, subject: &Subject<'_
                 { widgets::title(if is_coordinator { "crown" } else { "broker" }, name.clone(), Html::default()) }
                 if !cx.is_narrow() && nodes.len() <= 3 { { coordinator::replica(cx, subject, node.id) } }
                 <small class="sc-role">{ role }</small>
-                { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
+                { controls::broker(cx, node) }
             </>
         };
         let class = classes!("sc-card", is_coordinator.then_some("is-leader"), widgets::process_class(node.process));
         let card = Card::new(format!("broker:{}", node.id), area.column(index, nodes.len(), cx.pick(14.0, 6.0)), class);
-        canvas.card(cx, card.named(name, description).of_node(node.id), content);
+        canvas.card(card.named(name, description).of_node(node.id), content);
     }
 }
 
@@ -163,12 +163,12 @@ fn draw_producer(cx: &SceneContext<'_>, canvas: &mut Canvas, view: &ProducerView
                 <small class={cx.lit("epoch")} data-part="epoch">{ &epoch }</small>
             </div>
             { producers::latest_failure(view) }
-            if !view.foreign { { controls::process(cx, view.id, &format!("producer {}", view.name), view.process) } }
+            { controls::producer(cx, view) }
         </>
     };
     let card =
         Card::new(format!("producer:{}", view.name), area, classes!("sc-card", widgets::process_class(view.process)));
-    canvas.card(cx, card.named(name, format!("{state}. {epoch}")).of_node(view.id), content);
+    canvas.card(card.named(name, format!("{state}. {epoch}")).of_node(view.id), content);
 }
 
 /// Draws the connection from the producer to the coordinator, and the EndTxn requests on it.
@@ -200,10 +200,10 @@ fn draw_consumer<'a>(cx: &SceneContext<'a>, canvas: &mut Canvas, view: &'a Consu
             { widgets::title("consumer", name.clone(), html! { <small>{ state }</small> }) }
             if records.is_empty() { <small>{ cx.pick("Nothing received", "Nothing") }</small> }
             { widgets::received(cx, &records, shape) }
-            if !view.foreign { { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) } }
+            { controls::consumer(cx, view) }
         </>
     };
     let class = classes!("sc-card", "sc-txn-reader", widgets::consumer_class(view));
     let card = Card::new(format!("consumer:{}", view.name), area, class);
-    canvas.card(cx, card.named(name, count(view.read as usize, "record") + " read").of_node(view.id), content);
+    canvas.card(card.named(name, count(view.read as usize, "record") + " read").of_node(view.id), content);
 }

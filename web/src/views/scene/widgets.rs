@@ -83,7 +83,7 @@ pub(super) fn intake(cx: &SceneContext<'_>, canvas: &mut Canvas, name: &TopicPar
         let wire = Path::through(&cx.pick([76.0, 100.0], [64.0, 80.0]).map(|y| (x, y)));
         let ends = [&*format!("partition:{name}"), &format!("reader:{reader}")];
         canvas.wire(&wire, Line::Idle);
-        canvas.carry(cx, ends, &wire.between(&[(x, cx.pick(66.0, 56.0))], Some((x, cx.pick(124.0, 100.0)))));
+        canvas.carry(ends, &wire.between(&[(x, cx.pick(66.0, 56.0))], Some((x, cx.pick(124.0, 100.0)))));
     }
 }
 

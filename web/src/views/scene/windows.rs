@@ -28,12 +28,7 @@ struct Timeline<'a> {
 }
 
 pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas) -> f64 {
-    let windowed = || {
-        cx.view
-            .applications()
-            .filter_map(|it| Some((it, it.topology.as_deref()?)))
-            .filter(|(_, it)| it.window_ms.is_some())
-    };
+    let windowed = || application::topologies(cx.view).filter(|(_, it)| it.window_ms.is_some());
     let is_meant = |name: &String| cx.highlights.iter().any(|part| part.name.as_ref() == Some(name));
     let named = windowed().find(|(it, _)| is_meant(&it.consumer.name));
     let newest = || windowed().filter(|(it, _)| application::has_run(it)).last();

@@ -23,7 +23,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, log: &ReplicaView
     let margin = cx.pick(150.0, 76.0);
     let x = |age_ms: f64| (area.w - margin - (area.w - 2.0 * margin) * age_ms / span_ms).max(12.0);
     let track = rect(12.0, area.y + 70.0, area.w - 24.0, 130.0);
-    canvas.part(cx, ["batch", &format!("{} by timestamp", log.name)], ["log", ""], area, Html::default());
+    canvas.part(["batch", &format!("{} by timestamp", log.name)], ["log", ""], area, Html::default());
 
     // Before the first record, the limit would give a prediction away.
     if let Some(ms) = log.retention_ms
@@ -31,18 +31,12 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, log: &ReplicaView
     {
         let limit = x(retention_ms);
         if retention_ms <= span_ms {
-            canvas.card(
-                cx,
-                Card::new("expired", Rect { w: limit - track.x, ..track }, "sc-age is-expired"),
-                "Expired".into(),
-            );
+            let expired = Rect { w: limit - track.x, ..track };
+            canvas.card(Card::new("expired", expired, "sc-age is-expired"), "Expired".into());
         }
         let kept = Rect { x: limit, w: track.right() - limit, ..track };
-        canvas.card(
-            cx,
-            Card::new("retention", kept, "sc-age"),
-            format!("Kept for {}", duration_in_words(ms as i64)).into(),
-        );
+        let text = format!("Kept for {}", duration_in_words(ms as i64));
+        canvas.card(Card::new("retention", kept, "sc-age"), text.into());
     }
     canvas.wire(&Path::through(&[(track.x, track.bottom()), (track.right(), track.bottom())]), Line::Idle);
     let ago = format!("{} ago", duration_in_words(behind_ms as i64));
@@ -50,13 +44,8 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, log: &ReplicaView
         [("clock:producer", "Producer's clock", &*ago, behind_ms), ("clock:broker", "Broker's clock", "Now", 0.0)]
     {
         let place = rect(x(age_ms) - 64.0, track.bottom() - 14.0, 128.0, 72.0);
-        canvas.mark(
-            cx,
-            part,
-            place,
-            "sc-clock",
-            html! { <><Glyph name="clock" /><b>{ time }</b><small>{ name }</small></> },
-        );
+        let clock = html! { <><Glyph name="clock" /><b>{ time }</b><small>{ name }</small></> };
+        canvas.mark(part, place, "sc-clock", clock);
     }
 
     let offset = log.log_end_offset - 1;
@@ -69,15 +58,10 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, log: &ReplicaView
     if is_restamped {
         let wire = Path::through(&[(x(behind_ms), track.bottom() - 16.0), (x(behind_ms), y), (x(0.0) - 44.0, y)]);
         canvas.wire(&wire, Line::Flowing);
-        canvas.label(cx, "restamped", (wire.at(0.5).0, y - 16.0), "LogAppendTime");
+        canvas.label("restamped", (wire.at(0.5).0, y - 16.0), "LogAppendTime");
     }
     let place = Rect::around((x(if is_restamped { 0.0 } else { behind_ms }), y), (82.0, 66.0));
     let chip = Chip { is_faded: is_deleted, tag: is_deleted.then_some("deleted"), ..chip };
-    canvas.mark(
-        cx,
-        &format!("record:{offset}"),
-        place,
-        if is_deleted { "sc-deleted" } else { "" },
-        chip.inline(Shape::Tile),
-    );
+    let class = if is_deleted { "sc-deleted" } else { "" };
+    canvas.mark(&format!("record:{offset}"), place, class, chip.inline(Shape::Tile));
 }

@@ -41,14 +41,14 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, security: &Securi
     let lane = |index| lanes.row(index, LANES, 0.0);
     let broker = rect(left, 0.0, cx.width - left, lanes.bottom() + 6.0);
     let wall = left + cx.pick(70.0, 18.0);
-    canvas.area(cx, ["authorizer", "Broker's ACL check"], broker, Html::default());
+    canvas.area(["authorizer", "Broker's ACL check"], broker, Html::default());
     canvas.custom(html! { <i key="wall" class="sc-placed gt-wall" style={rect(wall - 7.0, top, 14.0, lanes.h + 16.0).style()} /> });
 
     let name = &cx.subject.partition;
     let (first, end) = cx.extent(name, 0);
     let records = widgets::records(cx, name, first.max(end - 2)..end, cx.pick(Shape::Row, Shape::Letter));
     let log = resource_card(cx, Rect { h: 3.0 * lane(1).h, ..lane(1) });
-    canvas.part(cx, ["topic", &format!("Topic {}", name.topic)], ["log", "gt-resource"], log, records);
+    canvas.part(["topic", &format!("Topic {}", name.topic)], ["log", "gt-resource"], log, records);
 
     let is_producer = |client: &&ClientView| matches!(client, ClientView::Producer(_));
     let producer = cx.view.clients.iter().find(is_producer).map(|client| (client, [2, 2]));
@@ -75,7 +75,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, security: &Securi
     let title = if more > 0 { format!("ACLs ({more} more)") } else { "ACLs".into() };
     let rules = html! { if security.acls.is_empty() { <small>{ "None" }</small> } else { <ul>{ for security.acls.iter().take(MAX_RULES).map(rule) }</ul> } };
     let panel = rect(cx.pick(left, 0.0), broker.bottom() + 8.0, cx.pick(broker.w, cx.width), cx.pick(86.0, 76.0));
-    canvas.part(cx, ["acls", &title], ["shield", "gt-rules"], panel, rules);
+    canvas.part(["acls", &title], ["shield", "gt-rules"], panel, rules);
     panel.bottom()
 }
 
@@ -100,7 +100,7 @@ fn participant<'a>(cx: &SceneContext<'a>, canvas: &mut Canvas, client: &'a Clien
         </>
     };
     let class = if is_running { "gt-party" } else { "gt-party is-absent" };
-    canvas.part(cx, [&format!("client:{}", who.name), &widgets::title_of(cx, who.name)], [glyph, class], area, content);
+    canvas.part([&format!("client:{}", who.name), &widgets::title_of(cx, who.name)], [glyph, class], area, content);
 }
 
 impl ResourceAccess<'_> {
@@ -116,22 +116,17 @@ impl ResourceAccess<'_> {
         let who = self.client.who();
         let outcome = self.outcome(cx);
         if kind == "group" {
+            let part = format!("group:{}", who.name);
             let card = resource_card(cx, self.lane);
-            canvas.part(
-                cx,
-                [&format!("group:{}", who.name), &format!("Group {name}")],
-                ["group", "gt-resource"],
-                card,
-                Html::default(),
-            );
+            canvas.part([&part, &format!("Group {name}")], ["group", "gt-resource"], card, Html::default());
         }
 
         let y = self.lane.center().1;
         let wire = |to: f64| Path::through(&[(self.lane.x, y), (to, y)]);
         let [short, whole] = [x - 16.0, self.lane.right()].map(wire);
         let client = format!("client:{}", who.id);
-        let is_passing = canvas.carry(cx, [&client, kind], &whole);
-        canvas.carry(cx, [&client, &format!("check:{kind}")], &short);
+        let is_passing = canvas.carry([&client, kind], &whole);
+        canvas.carry([&client, &format!("check:{kind}")], &short);
         match outcome {
             Outcome::Passed if matches!(self.client, ClientView::Consumer(_)) && kind == "topic" => {
                 canvas.wire(&whole.reversed(), Line::Flowing)
@@ -155,7 +150,7 @@ impl ResourceAccess<'_> {
             </div>
         };
         let place = rect(x - 14.0, y - 21.0, (self.lane.right() - x + 12.0).min(220.0), 42.0);
-        canvas.mark(cx, &format!("{kind}-check:{}", who.name), place, "gt-door", content);
+        canvas.mark(&format!("{kind}-check:{}", who.name), place, "gt-door", content);
         rule
     }
 

@@ -65,20 +65,15 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, security: &Securi
     let password = |text: &'static str, class: &'static str| html! { <span class={classes!("gt-password", class)}><Glyph name="badge" />{ text }</span> };
 
     let broker = html! { if has_new_password.is_some() { { password("New SCRAM password", "is-new") } } };
-    canvas.area(cx, ["broker", "Broker"], layout.broker, broker);
+    canvas.area(["broker", "Broker"], layout.broker, broker);
     let content = html! {
         <>
             <code>{ access.protocol.name() }</code>
             { has_new_password.map(|is_new| if is_new { password("New password", "is-new") } else { password("Old password", "is-old") }) }
         </>
     };
-    canvas.part(
-        cx,
-        [&format!("client:{}", who.name), &widgets::title_of(cx, who.name)],
-        ["producer", "gt-client"],
-        layout.client,
-        content,
-    );
+    let title = widgets::title_of(cx, who.name);
+    canvas.part([&format!("client:{}", who.name), &title], ["producer", "gt-client"], layout.client, content);
 
     let mut stops = client::stops(cx, view, security, security::error(cx.events, view).is_some());
     // The broker has decided before the client learns of it.
@@ -99,27 +94,27 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, security: &Securi
             if has_begun { stops[index].clone() } else { (client::Outcome::Unreached, String::new()) };
         let (class, glyph) = outcome.look();
         let card = Card::new(part, layout.checks[index], classes!("sc-set", "gt-check", class)).named(title, "");
-        canvas.card(cx, card, html! { <><b>{ title }</b><small>{ text }</small></> });
+        canvas.card(card, html! { <><b>{ title }</b><small>{ text }</small></> });
         let light = html! { <Glyph name={glyph} {class} /> };
-        canvas.mark(cx, &format!("light:{part}"), Rect::around(point, (28.0, 28.0)), "gt-light", light);
+        canvas.mark(&format!("light:{part}"), Rect::around(point, (28.0, 28.0)), "gt-light", light);
     }
 
     let name = &cx.subject.partition;
     let (first, next) = cx.extent(name, 0);
     let records = widgets::records(cx, name, first.max(next - cx.pick(6, 3))..next, Shape::ShortRow);
-    canvas.part(cx, ["topic", &name.to_string()], ["disk", "gt-log"], layout.log, records);
-    canvas.part(cx, ["capture", "Eavesdropper"], ["search", "gt-capture"], layout.capture, capture::secrets(cx, who));
+    canvas.part(["topic", &name.to_string()], ["disk", "gt-log"], layout.log, records);
+    canvas.part(["capture", "Eavesdropper"], ["search", "gt-capture"], layout.capture, capture::secrets(cx, who));
 
     let wire = |from, to| Path::through(&[from, to]);
     if stops[0].0 == client::Outcome::Passed {
         canvas.wire(&wire(start, tls), Line::Tunnel);
     }
     canvas.wire(&wire(tap, cx.pick((tap.0, layout.capture.y), (layout.capture.x, tap.1))), Line::Broken);
-    canvas.mark(cx, "tap", Rect::around(tap, (28.0, 28.0)), "sc-fault", html! { <Glyph name="search" /> });
-    canvas.link(cx, ["client", "topic"], &wire(start, end), Line::Idle);
-    canvas.carry(cx, ["client", "tls"], &wire(start, tls));
-    canvas.carry(cx, ["client", "authentication"], &wire(start, login));
-    canvas.carry(cx, ["tls", "topic"], &wire(tls, end));
+    canvas.mark("tap", Rect::around(tap, (28.0, 28.0)), "sc-fault", html! { <Glyph name="search" /> });
+    canvas.link(["client", "topic"], &wire(start, end), Line::Idle);
+    canvas.carry(["client", "tls"], &wire(start, tls));
+    canvas.carry(["client", "authentication"], &wire(start, login));
+    canvas.carry(["tls", "topic"], &wire(tls, end));
     layout.broker.bottom()
 }
 

@@ -80,11 +80,8 @@ fn wires(cx: &SceneContext<'_>, canvas: &mut Canvas, join: &Join<'_>, task: i32)
         let above_end = |distance: f64| (cx.width / 2.0, cx.height - distance);
         let wire = Path::through(&cx.pick([80.0, 60.0], [54.0, 38.0]).map(above_end));
         canvas.wire(&wire, Line::Idle);
-        canvas.carry(
-            cx,
-            [&format!("reader:{reader}"), "output"],
-            &wire.between(&[above_end(120.0)], Some(above_end(24.0))),
-        );
+        let way = wire.between(&[above_end(120.0)], Some(above_end(24.0)));
+        canvas.carry([&format!("reader:{reader}"), "output"], &way);
     }
 }
 

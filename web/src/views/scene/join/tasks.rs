@@ -46,7 +46,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, join: &Join<'_>) 
             { controls::process(cx, client.id, &title, client.process) }
         </>
     };
-    canvas.area(cx, [&format!("application:{}", client.name), &title], application, aside);
+    canvas.area([&format!("application:{}", client.name), &title], application, aside);
 
     side(cx, canvas, join, true, &cards);
     side(cx, canvas, join, false, &cards);
@@ -57,11 +57,8 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, join: &Join<'_>) 
     let output = Rect::around((cx.width / 2.0, application.bottom() + 50.0), (cx.width.min(520.0), 44.0));
     if let Some(error) = &join.topology.error {
         let area = rect(0.0, application.bottom() + 6.0, cx.width, cx.pick(66.0, 110.0));
-        canvas.card(
-            cx,
-            Card::new("error", area, "sc-card sc-inner is-paused"),
-            html! { <small class="sc-warning">{ error }</small> },
-        );
+        let card = Card::new("error", area, "sc-card sc-inner is-paused");
+        canvas.card(card, html! { <small class="sc-warning">{ error }</small> });
         return area.bottom();
     }
     let joined: Vec<&JoinInput> = lefts().filter(|it| is_joined(join, it) && !super::is_leaving(cx, &it.key)).collect();
@@ -71,8 +68,8 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, join: &Join<'_>) 
             <small>{ format!("{} of {} joined", joined.len(), lefts().count()) }</small>
         </>
     };
-    canvas.part(cx, ["output", join.output()], ["log", "is-line"], output, content);
-    canvas.link(cx, [&format!("reader:{}", client.id), "output"], &Path::across(application, output), Line::Idle);
+    canvas.part(["output", join.output()], ["log", "is-line"], output, content);
+    canvas.link([&format!("reader:{}", client.id), "output"], &Path::across(application, output), Line::Idle);
     output.bottom()
 }
 
@@ -90,7 +87,7 @@ fn side(cx: &SceneContext<'_>, canvas: &mut Canvas, join: &Join<'_>, is_left: bo
     } else {
         format!("{}(key) % {}", hash_name(cx, &partitions), partitions.len())
     };
-    canvas.part(cx, [part, topic], ["split", "jn-hash"], head, html! { <code>{ rule }</code> });
+    canvas.part([part, topic], ["split", "jn-hash"], head, html! { <code>{ rule }</code> });
 
     let reader = format!("reader:{}", join.application.consumer.id);
     for (index, task) in tasks.iter().enumerate().filter(|(index, _)| is_global || *index < partitions.len()) {
@@ -107,18 +104,13 @@ fn side(cx: &SceneContext<'_>, canvas: &mut Canvas, join: &Join<'_>, is_left: bo
         };
         let title = if is_global { "Table".into() } else { format!("Partition {index}") };
         let content = html! { <div class="sc-records">{ for rows.iter().rev().take(MAX_KEYS).rev().map(chip) }</div> };
-        canvas.part(cx, [&format!("{part}:{index}"), &title], ["log", "jn-cell"], card, content);
+        canvas.part([&format!("{part}:{index}"), &title], ["log", "jn-cell"], card, content);
 
         let [bus, edge] = [gutter * 0.4, gutter].map(|x| if is_left { x } else { cx.width - x });
         let y = card.center().1;
         let log = format!("partition:{name}");
-        canvas.link(
-            cx,
-            ["partitioner", &log],
-            &Path::through(&[(bus, head.bottom()), (bus, y), (edge, y)]),
-            Line::Idle,
-        );
-        canvas.link(cx, [&log, &reader], &Path::across(card, *task), Line::Idle);
+        canvas.link(["partitioner", &log], &Path::through(&[(bus, head.bottom()), (bus, y), (edge, y)]), Line::Idle);
+        canvas.link([&log, &reader], &Path::across(card, *task), Line::Idle);
     }
 }
 
@@ -169,7 +161,7 @@ fn task(cx: &SceneContext<'_>, canvas: &mut Canvas, join: &Join<'_>, task: i32, 
     pairs.drain(..pairs.len().saturating_sub(3));
     let content = html! { <div class="sc-records">{ for pairs }<i />{ for unpaired.take(3).map(|(key, _)| letter(cx, key)) }</div> };
     let class = if has_run(join.application) { "jn-cell" } else { "jn-cell is-absent" };
-    canvas.part(cx, [&format!("task:{task}"), &format!("Task {task}")], ["app", class], area, content);
+    canvas.part([&format!("task:{task}"), &format!("Task {task}")], ["app", class], area, content);
 }
 
 fn letter(cx: &SceneContext<'_>, key: &str) -> Html {

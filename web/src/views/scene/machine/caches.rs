@@ -32,17 +32,17 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, leader: NodeId, o
     });
     let producer = Rect::around((cx.width / 2.0, 22.0), (280.0, 44.0));
     let state = html! { if is_acked { <span class="sc-good"><Glyph name="done" />{ "Acknowledged" }</span> } };
-    canvas.part(cx, ["producer", "Producer"], ["producer", "is-line"], producer, state);
+    canvas.part(["producer", "Producer"], ["producer", "is-line"], producer, state);
 
     let source = format!("broker:{leader}");
     let x = cache(1).right() - cx.pick(40.0, 10.0);
-    canvas.link(cx, ["producer", &source], &Path::through(&[(x, producer.bottom()), (x, cache(1).y)]), Line::Idle);
+    canvas.link(["producer", &source], &Path::through(&[(x, producer.bottom()), (x, cache(1).y)]), Line::Idle);
 
     let followers = cx.partition(name).into_iter().flat_map(|it| &it.replicas).filter(|id| **id != leader);
     for (id, column) in [&leader].into_iter().chain(followers).zip([1, 0, 2]) {
         let part = format!("broker:{id}");
         let role = if *id == leader { "Leader" } else { "Follower" };
-        canvas.area(cx, [&part, role], machines.column(column, 3, gap), Html::default());
+        canvas.area([&part, role], machines.column(column, 3, gap), Html::default());
 
         let log = cx.view.replica(*id, name);
         let is_cached = log.is_some_and(|log| offset < log.log_end_offset);
@@ -56,19 +56,16 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, leader: NodeId, o
         let memory = cache(column);
         let disk = Rect { y: machines.bottom() - memory.h - 12.0, ..memory };
         let title = cx.pick("Page cache (RAM)", "Page cache");
-        canvas.part(cx, [&format!("page-cache:{id}"), title], ["memory", "mc-box is-memory"], memory, slot(is_cached));
-        canvas.part(cx, [&format!("disk:{id}"), "Disk"], ["disk", "mc-box is-disk"], disk, slot(is_flushed));
+        canvas.part([&format!("page-cache:{id}"), title], ["memory", "mc-box is-memory"], memory, slot(is_cached));
+        canvas.part([&format!("disk:{id}"), "Disk"], ["disk", "mc-box is-disk"], disk, slot(is_flushed));
 
         let flush = Path::across(memory, disk);
-        canvas.wire(&flush, if is_cached && !is_flushed { Line::Planned } else { Line::Idle });
-        canvas.label(
-            cx,
-            &format!("flush:{id}"),
-            flush.at(0.45),
-            if is_cached && !is_flushed { "Flush later" } else { "Slow flush" },
-        );
+        let (line, text) =
+            if is_cached && !is_flushed { (Line::Planned, "Flush later") } else { (Line::Idle, "Slow flush") };
+        canvas.wire(&flush, line);
+        canvas.label(&format!("flush:{id}"), flush.at(0.45), text);
         if *id != leader {
-            canvas.link(cx, [&source, &part], &Path::across(cache(1), memory), Line::Idle);
+            canvas.link([&source, &part], &Path::across(cache(1), memory), Line::Idle);
         }
     }
     machines.bottom()

@@ -53,14 +53,14 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, leader: NodeId) -
     let cache = cell(cx, [1, 1]);
     let disk = cell(cx, [1, 2]);
     let jvm = rect(0.0, 0.0, cx.width, cell(cx, [1, 0]).bottom() + 10.0);
-    canvas.area(cx, [&format!("broker:{leader}"), "Broker's JVM"], jvm, Html::default());
-    canvas.area(cx, ["kernel", "Kernel"], rect(0.0, 140.0, cx.width, cx.pick(140.0, 126.0)), Html::default());
+    canvas.area([&format!("broker:{leader}"), "Broker's JVM"], jvm, Html::default());
+    canvas.area(["kernel", "Kernel"], rect(0.0, 140.0, cx.width, cx.pick(140.0, 126.0)), Html::default());
 
     let (start, end) = cx.extent(name, 0);
     let flushed = cx.log(name).and_then(|log| log.flushed_offset).unwrap_or(start);
     let title = cx.pick("Page cache (RAM)", "Page cache");
-    canvas.part(cx, ["page-cache", title], ["memory", "mc-box is-memory"], cache, records(cx, start..end, false));
-    canvas.part(cx, ["disk", "Disk"], ["disk", "mc-box is-disk"], disk, records(cx, start..flushed, false));
+    canvas.part(["page-cache", title], ["memory", "mc-box is-memory"], cache, records(cx, start..end, false));
+    canvas.part(["disk", "Disk"], ["disk", "mc-box is-disk"], disk, records(cx, start..flushed, false));
     canvas.wire(&Path::across(cache, disk), Line::Idle);
 
     way(cx, canvas, &PLAIN, false);
@@ -97,13 +97,13 @@ fn way(cx: &SceneContext<'_>, canvas: &mut Canvas, stages: &[CopyBuffer], uses_t
             if index < filled { if uses_tls { { records(cx, offsets.clone(), index > 0) } } else { <b class="sc-good">{ "No copy" }</b> } }
         };
         let class = if uses_tls && index < filled { "mc-box is-paused" } else { "mc-box" };
-        canvas.part(cx, [stage.part, stage.title], [stage.glyph, class], area, content);
+        canvas.part([stage.part, stage.title], [stage.glyph, class], area, content);
 
         let wire = Path::across(source, area);
-        canvas.link(cx, [from, stage.part], &wire, if index < filled { Line::Flowing } else { Line::Idle });
+        canvas.link([from, stage.part], &wire, if index < filled { Line::Flowing } else { Line::Idle });
         let (x, y) = wire.at(0.5);
         let shift = if source.y == area.y { cx.pick(-20.0, if uses_tls { -49.0 } else { 50.0 }) } else { -8.0 };
-        canvas.label(cx, &format!("call:{}", stage.part), (x, y + shift), stage.call);
+        canvas.label(&format!("call:{}", stage.part), (x, y + shift), stage.call);
         from = stage.part;
         source = area;
     }
@@ -114,8 +114,8 @@ fn way(cx: &SceneContext<'_>, canvas: &mut Canvas, stages: &[CopyBuffer], uses_t
     let line = if read.is_empty() { Line::Idle } else { Line::Flowing };
     let class = if widgets::has_run(consumer) { "mc-box" } else { "mc-box is-absent" };
     let [part, title] = ["consumer:", "Consumer "].map(|prefix| format!("{prefix}{}", consumer.name));
-    canvas.part(cx, [&part, &title], ["consumer", class], area, records(cx, read, false));
-    canvas.link(cx, [from, &format!("reader:{}", consumer.id)], &Path::across(source, area), line);
+    canvas.part([&part, &title], ["consumer", class], area, records(cx, read, false));
+    canvas.link([from, &format!("reader:{}", consumer.id)], &Path::across(source, area), line);
 }
 
 fn records(cx: &SceneContext<'_>, offsets: Range<i64>, is_encrypted: bool) -> Html {

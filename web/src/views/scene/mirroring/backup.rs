@@ -58,7 +58,7 @@ impl Picture<'_> {
         let Some((group, offset)) = self.group.zip(self.resumes_at(cx)) else { return };
         let text = format!("{group} {} at {offset}", if read.is_empty() { "resumes" } else { "resumed" });
         let at = (self.backup_boundary(offset), self.backup_slot(self.log).y);
-        self.pin(cx, canvas, "committed-offset:backup", at, text);
+        self.pin(canvas, "committed-offset:backup", at, text);
         let failover = self.partition.failover(cx.view, group, &read);
         let effects = [
             ("duplicates", failover.repeated, "read again", "Already processed on the primary"),
@@ -94,6 +94,6 @@ impl Picture<'_> {
             _ => "mr-bracket is-waiting is-last",
         };
         let content = html! { <div><b>{ title }</b><small class={(width < 220.0 || cx.is_narrow()).then_some("hide")}>{ note }</small></div> };
-        canvas.mark(cx, part, rect(left, top, width, self.cards[2].bottom() - top - 3.0), class, content);
+        canvas.mark(part, rect(left, top, width, self.cards[2].bottom() - top - 3.0), class, content);
     }
 }

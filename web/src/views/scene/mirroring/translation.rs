@@ -37,22 +37,15 @@ impl Picture<'_> {
             </>
         };
         let class = classes!("sc-card", "mr-card", "is-mirror", widgets::process_class(process));
-        canvas.card(
-            cx,
-            Card::new("mirror", card, class).named("MirrorMaker 2", state).of_node(MirrorView::ID),
-            content,
-        );
+        canvas.card(Card::new("mirror", card, class).named("MirrorMaker 2", state).of_node(MirrorView::ID), content);
 
         let x = if self.has_translation { 90.0 } else { self.log.center().0 };
         let line = if self.is_primary_down { Line::Broken } else { Line::Idle };
         canvas.wire(&Path::through(&[(x, self.cards[0].bottom()), (x, card.y - 2.0)]), line);
         let copy = Path::through(&[(x, card.bottom()), (x, self.cards[2].y - 2.0)]);
         canvas.wire(&copy, Line::Idle);
-        canvas.carry(
-            cx,
-            ["mirror", "cluster:backup"],
-            &copy.between(&[(x, card.bottom() - cx.pick(30.0, 4.0))], Some((x, self.cards[2].y + 18.0))),
-        );
+        let way = copy.between(&[(x, card.bottom() - cx.pick(30.0, 4.0))], Some((x, self.cards[2].y + 18.0)));
+        canvas.carry(["mirror", "cluster:backup"], &way);
         if !self.has_translation {
             return;
         }
@@ -134,5 +127,5 @@ fn fact(
             <small class={cx.is_narrow().then_some("hide")}>{ note.to_owned() }</small>
         </>
     };
-    canvas.card(cx, card.named(title, ""), content);
+    canvas.card(card.named(title, ""), content);
 }

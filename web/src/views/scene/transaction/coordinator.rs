@@ -42,7 +42,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, subject: &Subject
         </>
     };
     let class = classes!("sc-card", "sc-txn-coordinator", widgets::process_class(process));
-    canvas.card(cx, Card::new("coordinator", area, class).named(title, state), content);
+    canvas.card(Card::new("coordinator", area, class).named(title, state), content);
 
     let (pitch, first) = cx.pick((132.0, rect(18.0, 56.0, 126.0, 70.0)), (95.0, rect(10.0, 42.0, 94.0, 39.0)));
     let first = first.within(area);

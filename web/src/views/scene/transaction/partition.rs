@@ -50,7 +50,7 @@ pub(super) fn draw(
         </>
     };
     let card = Card::new(format!("partition:{name}"), area, "sc-card sc-txn-partition");
-    canvas.card(cx, card.named(format!("Partition {name}"), format!("{led_by}. {status}. {stable}")), content);
+    canvas.card(card.named(format!("Partition {name}"), format!("{led_by}. {status}. {stable}")), content);
     draw_stable_offset(cx, canvas, log, &axis, area, stable);
     canvas.wire(records, Line::Idle);
     let slot = Some(axis.slot(log.log_end_offset).within(area).center());
@@ -95,9 +95,9 @@ fn draw_stable_offset(
     if axis.offsets().contains(&log.last_stable_offset) {
         let above = cx.pick(6.0, 2.0);
         let line = rect(slot.x - cx.pick(5.5, 4.5), slot.y - above, 3.0, slot.h + above + 2.0);
-        canvas.mark(cx, &format!("{part} line"), line, "sc-line", Html::default());
+        canvas.mark(&format!("{part} line"), line, "sc-line", Html::default());
     }
     let width = cx.pick(176.0, 66.0);
     let x = cx.pick((slot.x - 20.0).min(area.right() - width - 8.0), area.right() - width - 8.0);
-    canvas.mark(cx, &part, rect(x, area.y + 4.0, width, 21.0), "sc-pill", html! { { label } });
+    canvas.mark(&part, rect(x, area.y + 4.0, width, 21.0), "sc-pill", html! { { label } });
 }
