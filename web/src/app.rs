@@ -8,14 +8,14 @@ use gloo::{
 };
 use lab_common::{id::TopicPartition, sorted::SortedSet};
 use lab_lessons::{course::Entry, format::scene::Scene};
-use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
     base::{
+        dom,
         frames::Frames,
+        handlers::sets,
         hooks::{use_fragment, use_keys, use_title},
         route::{
             Browse, CampaignPlace, Document, SANDBOX, Section, release_notice, split_partition, split_release,
@@ -96,17 +96,16 @@ fn WithoutCluster(props: &WithoutClusterProps) -> Html {
 #[component]
 fn Opening(props: &ClusterProps) -> Html {
     let is_here = use_state(|| library::missing(&props.address).is_empty());
-    {
-        let (is_here, address) = (is_here.clone(), props.address.clone());
-        use_effect_with((), move |()| {
-            if !*is_here {
-                spawn_local(async move {
-                    library::fetch_for(&address).await;
-                    is_here.set(true);
-                });
-            }
-        });
-    }
+    let loaded = is_here.clone();
+    let address = props.address.clone();
+    use_effect_with((), move |()| {
+        if !*loaded {
+            spawn_local(async move {
+                library::fetch_for(&address).await;
+                loaded.set(true);
+            });
+        }
+    });
     let is_started = use_state(|| false);
     let connection = use_state(|| 0_u32);
     if !*is_here {
@@ -189,10 +188,7 @@ fn Cluster(props: &ClusterProps) -> Html {
             }
         }));
     }
-    let dismiss = Callback::from({
-        let notification = notification.setter();
-        move |_| notification.set(None)
-    });
+    let dismiss = sets(&notification, None);
     let handles = Handles { lab, choose: ui.dispatcher() };
     let snapshot = Rc::clone(&snapshot);
     let state = Rc::new((*ui).clone());
@@ -273,27 +269,21 @@ fn use_ui(snapshot: &Snapshot, lab: &Lab, followed: Option<TopicPartition>) -> U
             run::set_tools_open(*is_open);
         }
     });
-    {
-        // The focused partition may not exist in a newly connected cluster or on another branch.
-        let gone = !model::headlines(&snapshot.view).iter().any(|h| h.partition.name == ui.partition);
-        let dispatch = ui.dispatcher();
-        use_effect_with((gone, first), move |(gone, first)| {
-            if let (true, Some(first)) = (gone, first) {
-                dispatch.dispatch(UiAction::Large(first.clone()));
-            }
-        });
-    }
+    // The focused partition may not exist in a newly connected cluster or on another branch.
+    let gone = !model::headlines(&snapshot.view).iter().any(|h| h.partition.name == ui.partition);
+    use_effect_with((gone, first, ui.dispatcher()), |(gone, first, choose)| {
+        if let (true, Some(first)) = (gone, first) {
+            choose.dispatch(UiAction::Large(first.clone()));
+        }
+    });
     use_new_topics(snapshot, &ui);
-    {
-        // Focus the partition that the current lesson step is about.
-        let about = snapshot.course.as_ref().and_then(|course| course.about.clone());
-        let dispatch = ui.dispatcher();
-        use_effect_with((snapshot.course.as_ref().map(|course| course.step), about), move |(_, about)| {
-            if let Some(about) = about {
-                dispatch.dispatch(UiAction::Large(about.clone()));
-            }
-        });
-    }
+    // Focus the partition that the current lesson step is about.
+    let step = snapshot.course.as_ref().map(|course| (course.step, course.about.clone()));
+    use_effect_with((step, ui.dispatcher()), |(step, choose)| {
+        if let Some((_, Some(about))) = step {
+            choose.dispatch(UiAction::Large(about.clone()));
+        }
+    });
     ui
 }
 
@@ -341,36 +331,29 @@ fn use_cluster(
     address: &AttrValue,
     notification: &UseStateHandle<Option<Notification>>,
 ) -> (Lab, UseStateHandle<Rc<Snapshot>>) {
-    let lab = {
-        let (address, notification) = (address.clone(), notification.clone());
-        use_memo((), move |()| {
-            let unreadable = saved::set_aside_unreadable();
-            let (address, release) = split_release(&address);
-            let (address, _) = split_partition(&address);
-            let (lab, error) = driver::open(&address);
-            let other_release = release.and_then(release_notice);
-            let messages: Vec<String> = error.into_iter().chain(unreadable).collect();
-            if !messages.is_empty() {
-                let text = Vec::from_iter(messages.into_iter().chain(other_release)).join(" ");
-                notification
-                    .set(Some(Notification { suggestion: suggestion(&address), ..Notification::problem(text) }));
-            } else if let Some(text) = other_release {
-                notification.set(Some(Notification::plain(text)));
-            } else if let Some(replaced) = driver::replaced_run(&lab) {
-                notification.set(Some(replaced));
-            }
-            lab
-        })
-    };
+    let lab = use_memo((), |()| {
+        let unreadable = saved::set_aside_unreadable();
+        let (address, release) = split_release(address);
+        let (address, _) = split_partition(&address);
+        let (lab, error) = driver::open(&address);
+        let other_release = release.and_then(release_notice);
+        let messages: Vec<String> = error.into_iter().chain(unreadable).collect();
+        if !messages.is_empty() {
+            let text = Vec::from_iter(messages.into_iter().chain(other_release)).join(" ");
+            notification.set(Some(Notification { suggestion: suggestion(&address), ..Notification::problem(text) }));
+        } else if let Some(text) = other_release {
+            notification.set(Some(Notification::plain(text)));
+        } else if let Some(replaced) = driver::replaced_run(&lab) {
+            notification.set(Some(replaced));
+        }
+        lab
+    });
     let lab: Lab = (*lab).clone();
-    let snapshot = {
-        let lab = lab.clone();
-        use_state(move || lab.snapshot())
-    };
-    let (publish, say) = (snapshot.setter(), notification.setter());
+    let snapshot = use_state(|| lab.snapshot());
+    let publish = snapshot.setter();
+    let notify = notification.setter();
     use_effect_with(lab.clone(), move |lab| {
-        let say = Callback::from(move |text: Notification| say.set(Some(text)));
-        lab.listen(move |snapshot| publish.set(snapshot), move |notification| say.emit(notification));
+        lab.listen(move |snapshot| publish.set(snapshot), move |notification| notify.set(Some(notification)));
         bridge::install(lab);
         let lab = lab.clone();
         move || lab.leave()
@@ -389,9 +372,5 @@ fn suggestion(address: &str) -> Option<&'static Entry> {
 /// the URL fragment would open another cluster.
 fn skip(event: MouseEvent) {
     event.prevent_default();
-    let document = web_sys::window().and_then(|window| window.document());
-    let cluster = document.and_then(|d| d.get_element_by_id("cluster")?.dyn_into::<HtmlElement>().ok());
-    if let Some(cluster) = cluster {
-        let _ = cluster.focus();
-    }
+    dom::focus("#cluster");
 }

@@ -4,12 +4,14 @@
 
 use std::rc::Rc;
 
-use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use crate::{
     app::{opening_partition, opening_scene},
-    base::{frames::Frames, hooks::use_fragment},
+    base::{
+        frames::Frames,
+        hooks::{use_fragment, use_loaded},
+    },
     pages::{
         embed::{EmbedPage, header},
         plain::PlainPage,
@@ -50,14 +52,10 @@ struct OpeningProps {
 /// Downloads the lesson if one is needed, and then opens the cluster.
 #[component]
 fn Opening(OpeningProps { embedding }: &OpeningProps) -> Html {
-    let opened = use_state(|| None);
-    use_effect_with((embedding.clone(), opened.setter()), |(embedding, opened)| {
-        let embedding = embedding.clone();
-        let opened = opened.clone();
-        spawn_local(async move {
-            library::fetch(library::missing(&embedding.fragment_in_application())).await;
-            opened.set(Some(Lab::embedded(&driver::ctx(), &embedding.content)));
-        });
+    let needed = embedding.clone();
+    let opened = use_loaded(async move {
+        library::fetch(library::missing(&needed.fragment_in_application())).await;
+        Lab::embedded(&driver::ctx(), &needed.content)
     });
     match &*opened {
         None => {

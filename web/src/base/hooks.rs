@@ -2,8 +2,11 @@
 
 use gloo::events::{EventListener, EventListenerOptions};
 use wasm_bindgen::{JsCast, closure::Closure};
-use web_sys::{Element, HtmlElement, ResizeObserver};
+use wasm_bindgen_futures::spawn_local;
+use web_sys::{Element, ResizeObserver};
 use yew::prelude::*;
+
+use crate::base::dom;
 
 /// Below this width the top bar has its narrow form.
 const PHONE_PX: f64 = 900.0;
@@ -36,16 +39,28 @@ pub(crate) fn use_title(subject: &str) {
 /// Width of the window in CSS pixels.
 #[hook]
 pub(crate) fn use_window_width() -> f64 {
-    let width = use_state(window_width);
-    {
-        let width = width.clone();
-        use_effect_with((), move |()| {
-            let window = web_sys::window().expect("a page has a window");
-            let listener = EventListener::new(&window, "resize", move |_| width.set(window_width()));
-            move || drop(listener)
-        });
-    }
-    *width
+    *use_window_state("resize", window_width)
+}
+
+/// A hook that holds the result of `read`, and reads it again whenever the window gets the event `name`.
+#[hook]
+pub(crate) fn use_window_state<T: 'static>(name: &'static str, read: fn() -> T) -> UseStateHandle<T> {
+    let state = use_state(read);
+    let setter = state.setter();
+    use_effect_with((), move |()| {
+        let listener = EventListener::new(&gloo::utils::window(), name, move |_| setter.set(read()));
+        move || drop(listener)
+    });
+    state
+}
+
+/// A hook that runs `load` when the component mounts, and holds its result once there is one.
+#[hook]
+pub(crate) fn use_loaded<F: Future + 'static>(load: F) -> UseStateHandle<Option<F::Output>> {
+    let loaded = use_state(|| None);
+    let setter = loaded.setter();
+    use_effect_with((), move |()| spawn_local(async move { setter.set(Some(load.await)) }));
+    loaded
 }
 
 /// A hook that returns whether the browser window is narrow enough for the top bar's narrow form.
@@ -64,30 +79,20 @@ fn window_width() -> f64 {
 pub(crate) fn use_size(node: &NodeRef) -> (f64, f64) {
     // An estimate for a large window, used until the element is measured.
     let size = use_state(|| (window_width(), 600.0));
-    {
-        let (size, node) = (size.setter(), node.clone());
-        use_effect_with((), move |()| {
-            let element = node.cast::<Element>();
-            let read = {
-                let element = element.clone();
-                Closure::<dyn Fn()>::new(move || {
-                    if let Some(element) = &element {
-                        size.set((f64::from(element.client_width()), f64::from(element.client_height())));
-                    }
-                })
-            };
-            let observer = ResizeObserver::new(read.as_ref().unchecked_ref()).ok();
-            if let (Some(observer), Some(element)) = (&observer, &element) {
-                observer.observe(element);
-            }
-            move || {
-                if let Some(observer) = observer {
-                    observer.disconnect();
-                }
-                drop(read);
-            }
+    let setter = size.setter();
+    let node = node.clone();
+    use_effect_with((), move |()| {
+        let observed = node.cast::<Element>().and_then(|element| {
+            let measured = element.clone();
+            let read = Closure::<dyn Fn()>::new(move || {
+                setter.set((f64::from(measured.client_width()), f64::from(measured.client_height())));
+            });
+            let observer = ResizeObserver::new(read.as_ref().unchecked_ref()).ok()?;
+            observer.observe(&element);
+            Some((observer, read))
         });
-    }
+        move || observed.iter().for_each(|(observer, _)| observer.disconnect())
+    });
     *size
 }
 
@@ -96,9 +101,8 @@ pub(crate) fn use_size(node: &NodeRef) -> (f64, f64) {
 pub(crate) fn use_keys(on_key: Callback<KeyboardEvent>) {
     use_effect_with(on_key, |on_key| {
         let on_key = on_key.clone();
-        let window = web_sys::window().expect("a page has a window");
         let options = EventListenerOptions::enable_prevent_default();
-        let listener = EventListener::new_with_options(&window, "keydown", options, move |event| {
+        let listener = EventListener::new_with_options(&gloo::utils::window(), "keydown", options, move |event| {
             if let Some(event) = event.dyn_ref::<KeyboardEvent>() {
                 on_key.emit(event.clone());
             }
@@ -113,7 +117,7 @@ pub(crate) fn use_keys(on_key: Callback<KeyboardEvent>) {
 pub(crate) fn use_heading() -> NodeRef {
     let heading = use_node_ref();
     use_effect_with(heading.clone(), |heading| {
-        heading.cast::<HtmlElement>().iter().for_each(|heading| drop(heading.focus()));
+        dom::focus_node(heading);
         gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
     });
     heading

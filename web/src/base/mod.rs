@@ -1,8 +1,10 @@
 //! The lowest layer: browser services and small helpers that know nothing of a cluster's state.
 
+pub(crate) mod dom;
 pub(crate) mod file;
 pub(crate) mod focus;
 pub(crate) mod frames;
+pub(crate) mod handlers;
 pub(crate) mod hooks;
 pub(crate) mod icon;
 pub(crate) mod location;

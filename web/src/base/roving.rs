@@ -3,8 +3,9 @@
 //! Components render `tabindex` 0 on the current item and -1 on the rest. This module then moves the 0 along with the
 //! focus.
 
-use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
+
+use crate::base::dom;
 
 /// Handles an arrow, Home or End key press by moving the keyboard focus to another item of a list. `target` is the
 /// focused element, and the list is its nearest ancestor with a `data-roving` attribute. Returns `false` if there is no
@@ -57,8 +58,7 @@ fn below(items: &[HtmlElement], at: usize, by: isize) -> isize {
 }
 
 fn items(list: &Element, which: &str) -> Vec<HtmlElement> {
-    let Ok(found) = list.query_selector_all(which) else { return Vec::new() };
-    let elements = (0..found.length()).filter_map(|i| found.item(i)?.dyn_into::<HtmlElement>().ok());
+    let elements = dom::select::<HtmlElement>(list, which).into_iter();
     // A nested list handles its own items.
     elements.filter(|item| item.closest("[data-roving]").ok().flatten().as_ref() == Some(list)).collect()
 }

@@ -12,14 +12,18 @@ use lab_lessons::{
     step::{self, Captions},
 };
 use lab_runtime::machine::Time;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::frame::{directed::StepPicture, playback::speed_menu};
 use crate::{
-    base::{hooks::use_title, icon::Glyph, route::release_notice},
+    base::{
+        handlers::{field_number, handler},
+        hooks::use_title,
+        icon::Glyph,
+        route::release_notice,
+    },
     state::{
-        context::use_lab,
+        context::{sends, use_lab},
         embedding::Embedding,
         lab::{OpenLessonView, PlaybackCommand, Snapshot, Span},
         ui::Ui,
@@ -173,24 +177,17 @@ fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html 
         Some(view) => [0.0, 1.0, view.position.share],
     };
     let percent = (100.0 * (now - first) / (last - first).max(1.0)).clamp(0.0, 100.0);
-    let rewind =
-        use_callback((lab.clone(), start), |_: MouseEvent, (lab, start)| lab.send(PlaybackCommand::SeekInClip(*start)));
-    let toggle = use_callback(
-        (lab.clone(), start, has_scheduler && snapshot.now >= end),
-        |_: MouseEvent, (lab, start, is_over)| {
-            if *is_over {
-                lab.send(PlaybackCommand::SeekInClip(*start));
-            }
-            lab.send(PlaybackCommand::Toggle);
-        },
-    );
-    let oninput = use_callback((lab.clone(), first, last), move |event: InputEvent, (lab, first, last)| {
-        let to = first + (last - first) * event.target_unchecked_into::<HtmlInputElement>().value_as_number() / 100.0;
-        if has_scheduler {
-            lab.send(PlaybackCommand::ScrubInClip(to))
-        } else {
-            lab.send(PlaybackCommand::ScrubStep(to))
+    let rewind = sends(&lab, PlaybackCommand::SeekInClip(start));
+    let is_over = has_scheduler && snapshot.now >= end;
+    let toggle = handler(&lab, move |lab, _| {
+        if is_over {
+            lab.send(PlaybackCommand::SeekInClip(start));
         }
+        lab.send(PlaybackCommand::Toggle);
+    });
+    let oninput = handler(&lab, move |lab, event: InputEvent| {
+        let to = first + (last - first) * field_number(&event) / 100.0;
+        lab.send(if has_scheduler { PlaybackCommand::ScrubInClip(to) } else { PlaybackCommand::ScrubStep(to) });
     });
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let clock = tenths(*clock_ms);

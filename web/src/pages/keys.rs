@@ -3,11 +3,11 @@
 use lab_common::id::NodeId;
 use lab_runtime::view::{Action, ProcessState};
 use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement, KeyboardEvent};
+use web_sys::{Element, KeyboardEvent};
 
 use super::frame;
 use crate::{
-    base::roving,
+    base::{dom, roving},
     state::{
         backend::EventStep,
         lab::{Lab, PlaybackCommand, SandboxCommand, Snapshot},
@@ -160,11 +160,7 @@ fn on_node(target: Option<&Element>, snapshot: &Snapshot, lab: &Lab, action: fn(
 }
 
 fn press(label: &str) {
-    let document = web_sys::window().and_then(|window| window.document());
-    let button = document.and_then(|d| d.query_selector(&format!("button[data-press=\"{label}\"]")).ok().flatten());
-    if let Some(button) = button.and_then(|button| button.dyn_into::<HtmlElement>().ok()) {
-        button.click();
-    }
+    dom::press(&format!("button[data-press=\"{label}\"]"));
 }
 
 fn describe(target: Option<&Element>) -> String {

@@ -15,13 +15,8 @@ use self::{
     presets::Presets,
 };
 use crate::{
-    base::{focus::was_left_behind, hooks::use_is_phone, route::Section},
-    pages::{
-        breaking::narrated,
-        design::FailedRequirement,
-        frame::{action::focus, playback::Playback},
-        site::SiteHeader,
-    },
+    base::{dom::focus, focus::was_left_behind, hooks::use_is_phone, route::Section},
+    pages::{breaking::narrated, design::FailedRequirement, frame::playback::Playback, site::SiteHeader},
     state::{
         context::{use_choose, use_lab},
         driver,

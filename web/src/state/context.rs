@@ -5,10 +5,13 @@ use std::rc::Rc;
 use lab_sim::goal::ProcessingAnomaly;
 use yew::prelude::*;
 
-use crate::state::{
-    lab::Lab,
-    model::RecordId,
-    ui::{UiAction, UiDispatcher},
+use crate::{
+    base::handlers::handler,
+    state::{
+        lab::{Command, Lab},
+        model::RecordId,
+        ui::{UiAction, UiDispatcher},
+    },
 };
 
 #[derive(Clone, PartialEq)]
@@ -45,6 +48,15 @@ pub(crate) struct Marked {
 /// to the page's UI state.
 #[hook]
 pub(crate) fn use_click<F: Fn() -> UiAction + 'static>(choice: F) -> Callback<MouseEvent> {
-    let choose = use_choose();
-    Callback::from(move |_| choose.dispatch(choice()))
+    handler(&use_choose(), move |choose, _| choose.dispatch(choice()))
+}
+
+/// Returns a handler that applies `action` to the page's UI state.
+pub(crate) fn chooses<E>(choose: &UiDispatcher, action: UiAction) -> Callback<E> {
+    handler(choose, move |choose, _| choose.dispatch(action.clone()))
+}
+
+/// Returns a handler that sends `command` to the controller.
+pub(crate) fn sends<E>(lab: &Lab, command: impl Command<Output = ()> + Clone + 'static) -> Callback<E> {
+    handler(lab, move |lab, _| lab.send(command.clone()))
 }

@@ -21,7 +21,7 @@ use web_sys::Response;
 use yew::prelude::*;
 
 use crate::{
-    base::{route::Review, script::Script},
+    base::{hooks::use_loaded, route::Review, script::Script},
     state::saved,
 };
 
@@ -177,15 +177,8 @@ pub(crate) async fn fetch_answers() {
 /// download, and an empty slice if the download failed.
 #[hook]
 pub(crate) fn use_answers() -> Option<&'static [Answer]> {
-    let is_settled = use_state_eq(|| !answers::all().is_empty());
-    let settle = is_settled.setter();
-    use_effect_with((), move |()| {
-        spawn_local(async move {
-            fetch_answers().await;
-            settle.set(true);
-        });
-    });
-    is_settled.then(answers::all)
+    let is_settled = use_loaded(fetch_answers()).is_some();
+    (is_settled || !answers::all().is_empty()).then(answers::all)
 }
 
 /// Downloads and parses the JSON file listed as `name` in the page's HTML. Returns `None` if it is not listed or cannot

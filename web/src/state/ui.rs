@@ -83,6 +83,7 @@ pub(crate) struct Ui {
     pub inspecting: bool,
 }
 
+#[derive(Clone)]
 pub(crate) enum UiAction {
     Scene(Option<Scene>),
     /// Opens a part in the picture and in the inspector.

@@ -146,6 +146,7 @@ fn is_consumer(tool: &str) -> bool {
 }
 
 /// The console's field and buttons.
+#[derive(Clone)]
 pub enum ConsoleCommand {
     /// Takes what the user has entered or pasted.
     Enter(String),

@@ -11,10 +11,12 @@ use crate::{base::icon::Glyph, state::breaking::Search, views::widgets::command:
 pub(super) fn card(state: &State, read: &Reading, finding: &Finding) -> Html {
     let last = finding.narrative.len() - 1;
     let line = |(index, line): (usize, &NarrativeLine)| {
-        let text = match () {
-            () if index == last => html! { <b class="warn">{ &line.text }</b> },
-            () if line.is_action => html! { <b>{ &line.text }</b> },
-            () => html! { <span>{ &line.text }</span> },
+        let text = if index == last {
+            html! { <b class="warn">{ &line.text }</b> }
+        } else if line.is_action {
+            html! { <b>{ &line.text }</b> }
+        } else {
+            html! { <span>{ &line.text }</span> }
         };
         html! { <li><time>{ tenths(line.at.as_ms()) }</time>{ text }</li> }
     };

@@ -105,25 +105,24 @@ fn status(state: &State, caveat: String, share: Option<Html>) -> Html {
     // A progress bar without a value keeps moving, which suits the repairs, whose number of runs is unknown.
     let value = (report.plans_run < report.plans).then(|| report.plans_run.to_string());
     let max_faults = Some(state.max_faults);
+    let back = match state.shared {
+        Some(_) => "Check your own settings",
+        None if state.is_repaired => "See the changed settings",
+        None => "Edit the settings",
+    };
     html! {
-            <div class="bk-lead">
-                <span role="status">if state.is_repaired { { "The changes are applied. " } }{ text }</span>{ " " }
-                if state.search == Search::Running {
-                    <progress aria-label="Search" max={report.plans.to_string()} {value} />
-                    <button class="bk-link" onclick={on(state, || Edit::Cancel)}>{ "Cancel" }</button>
-                } else {
-                    if state.search != Search::Done { <button class="bk-link" onclick={on(state, move || Edit::Start { max_faults })}>{ "Search again" }</button>{ " · " } }
-                    <a href={BREAK}>{ if state.shared.is_some() {
-    "Check your own settings"
-    } else if state.is_repaired {
-    "See the changed settings"
-    } else  {
-    "Edit the settings"
-    } }</a>
-                    { share }
-                }
-            </div>
-        }
+        <div class="bk-lead">
+            <span role="status">if state.is_repaired { { "The changes are applied. " } }{ text }</span>{ " " }
+            if state.search == Search::Running {
+                <progress aria-label="Search" max={report.plans.to_string()} {value} />
+                <button class="bk-link" onclick={on(state, || Edit::Cancel)}>{ "Cancel" }</button>
+            } else {
+                if state.search != Search::Done { <button class="bk-link" onclick={on(state, move || Edit::Start { max_faults })}>{ "Search again" }</button>{ " · " } }
+                <a href={BREAK}>{ back }</a>
+                { share }
+            }
+        </div>
+    }
 }
 
 fn limits(state: &State) -> Html {

@@ -1,12 +1,17 @@
 //! The form into which the user pastes settings.
 
 use lab_settings::{Client, EXAMPLES, FORMS, MAX_FILES};
-use web_sys::{HtmlSelectElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
 use super::{ScreenProps, State, TITLE, on, reading};
 use crate::{
-    base::{hooks::use_heading, icon::Glyph, location, route::FINDINGS},
+    base::{
+        handlers::{field_index, field_value, handler, toggles},
+        hooks::use_heading,
+        icon::Glyph,
+        location,
+        route::FINDINGS,
+    },
     state::breaking::{Edit, Search},
     views::widgets::markdown::formatted,
 };
@@ -17,18 +22,11 @@ const PLACEHOLDER: &str = "Paste application.yml, client properties, a Python di
 pub(super) fn Form(ScreenProps { state }: &ScreenProps) -> Html {
     let heading = use_heading();
     let is_help_open = use_state_eq(|| false);
-    let toggle_help = Callback::from({
-        let is_help_open = is_help_open.clone();
-        move |_: MouseEvent| is_help_open.set(!*is_help_open)
-    });
-    let start = Callback::from({
-        let state = state.clone();
-        move |_: MouseEvent| {
-            if state.search != Search::Done {
-                state.dispatch(Edit::Start { max_faults: None });
-            }
-            location::go(FINDINGS);
+    let start = handler(state, |state, _| {
+        if state.search != Search::Done {
+            state.dispatch(Edit::Start { max_faults: None });
         }
+        location::go(FINDINGS);
     });
 
     html! {
@@ -62,7 +60,7 @@ pub(super) fn Form(ScreenProps { state }: &ScreenProps) -> Html {
                 <button class="ui-button is-primary" disabled={state.read().is_none()} onclick={start}><Glyph name="bolt" />{ "Break them" }</button>
                 <span>
                     if state.files.len() < MAX_FILES { <button class="bk-link" onclick={on(state, || Edit::AddFile)}>{ "Add another file" }</button>{ " · " } }
-                    <button class="bk-link" aria-expanded={is_help_open.to_string()} onclick={toggle_help}>{ "Examples, and what you can paste" }</button>
+                    <button class="bk-link" aria-expanded={is_help_open.to_string()} onclick={toggles(&is_help_open)}>{ "Examples, and what you can paste" }</button>
                 </span>
             </div>
         </>
@@ -70,10 +68,8 @@ pub(super) fn Form(ScreenProps { state }: &ScreenProps) -> Html {
 }
 
 fn field(state: &State, index: usize) -> Html {
-    let edit = state.dispatcher();
-    let oninput = move |event: InputEvent| {
-        edit.dispatch(Edit::Text(index, event.target_unchecked_into::<HtmlTextAreaElement>().value()));
-    };
+    let oninput =
+        handler(state, move |state, event: InputEvent| state.dispatch(Edit::Text(index, field_value(&event))));
     let label = if state.files.len() == 1 { "Your settings".into() } else { format!("File {}", index + 1) };
     html! {
         <label key={index}>
@@ -94,11 +90,9 @@ fn library(state: &State) -> Html {
         html! { <option selected={client == state.options.client}>{ title }</option> }
     };
 
-    let edit = state.dispatcher();
-    let onchange = move |event: Event| {
-        let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index() as usize;
-        edit.dispatch(Edit::Client(index.checked_sub(1).map(|index| Client::ALL[index])));
-    };
+    let onchange = handler(state, |state, event: Event| {
+        state.dispatch(Edit::Client(field_index(&event).checked_sub(1).map(|index| Client::ALL[index])));
+    });
     html! {
         <label class="bk-library">
             { "Client library" }

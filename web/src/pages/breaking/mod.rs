@@ -11,7 +11,10 @@ use yew::prelude::*;
 
 pub(crate) use self::replay::narrated;
 use crate::{
-    base::route::{BREAK, FINDINGS},
+    base::{
+        handlers::handler,
+        route::{BREAK, FINDINGS},
+    },
     state::breaking::{Breaking, Edit, Search, use_breaking},
 };
 
@@ -66,6 +69,5 @@ pub(crate) fn BreakPage(props: &BreakPageProps) -> Html {
 
 /// Returns the handler of a button that makes the edit that `edit` returns.
 fn on(state: &State, edit: impl Fn() -> Edit + 'static) -> Callback<MouseEvent> {
-    let state = state.dispatcher();
-    Callback::from(move |_| state.dispatch(edit()))
+    handler(&state.dispatcher(), move |state, _| state.dispatch(edit()))
 }

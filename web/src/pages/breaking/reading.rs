@@ -3,11 +3,10 @@
 use lab_break::{shown, text};
 use lab_common::{order::Order, text::capitalize};
 use lab_settings::{Key, Note, Origin, Place, Reading, Setting, Value, Word};
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use super::State;
-use crate::{state::breaking::Edit, views::widgets::markdown::formatted};
+use crate::{base::handlers::field_index, state::breaking::Edit, views::widgets::markdown::formatted};
 
 /// The most line numbers of unused keys that are listed.
 const MAX_LINES: usize = 12;
@@ -128,8 +127,7 @@ pub(super) fn choice(state: &State, Setting { key, value, .. }: Setting, restart
     let edit = state.dispatcher();
     let max_faults = Some(state.max_faults);
     let onchange = move |event: Event| {
-        let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
-        edit.dispatch(Edit::Choose(key, values[index as usize]));
+        edit.dispatch(Edit::Choose(key, values[field_index(&event)]));
         if restarts {
             edit.dispatch(Edit::Start { max_faults });
         }

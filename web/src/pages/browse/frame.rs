@@ -3,12 +3,15 @@
 use std::rc::Rc;
 
 use gloo::utils::document;
-use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
-use super::widgets::{Tone, edit, flag, select, sparkline};
+use super::widgets::{Tone, flag, select, sparkline};
 use crate::{
-    base::icon::Glyph,
+    base::{
+        dom,
+        handlers::{edit, field_value},
+        icon::Glyph,
+    },
     state::browse::{
         api::NO_TOKEN,
         format::{excerpt, number, visible},
@@ -81,8 +84,7 @@ pub(super) fn Frame(props: &FrameProps) -> Html {
 }
 
 pub(super) fn focus_heading() {
-    let heading = document().query_selector(".br-work h1").ok().flatten();
-    heading.map(wasm_bindgen::JsCast::unchecked_into::<HtmlElement>).iter().for_each(|it| drop(it.focus()));
+    dom::focus(".br-work h1");
 }
 
 fn banner(cluster: &Cluster) -> Html {
@@ -166,7 +168,7 @@ pub(super) fn NameList(props: &NameListProps) -> Html {
 }
 
 pub(super) fn search_field(label: &str, value: &str, on_input: Callback<String>) -> Html {
-    let oninput = on_input.reform(|event: InputEvent| event.target_unchecked_into::<HtmlInputElement>().value());
+    let oninput = on_input.reform(|event: InputEvent| field_value(&event));
     html! {
         <div class="br-marked">
             <Glyph name="search" />
@@ -196,7 +198,7 @@ pub(super) fn Heading(props: &HeadingProps) -> Html {
         gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
         // The link that led here may have disappeared with the focus.
         if crate::base::focus::is_unclaimed() {
-            heading.cast::<HtmlElement>().iter().for_each(|heading| drop(heading.focus()));
+            dom::focus_node(heading);
         }
         || document().set_title("Kafka Lab")
     });

@@ -13,6 +13,7 @@ use yew::prelude::*;
 use super::panel::PanelView;
 use crate::{
     base::{
+        dom,
         hooks::{use_heading, use_keys, use_size},
         icon::Glyph,
     },
@@ -55,10 +56,8 @@ pub(super) fn LevelPage(props: &LevelProps) -> Html {
                 *guarded_until.borrow_mut() = js_sys::Date::now() + RESULT_GUARD_MS;
             }
             // Most buttons disappear when they are pressed, and would take the keyboard focus with them.
-            if let Some(button) = primary.cast::<HtmlElement>()
-                && !matches!(command, Command::Tick | Command::Hint | Command::Undo)
-            {
-                let _ = button.focus();
+            if !matches!(command, Command::Tick | Command::Hint | Command::Undo) {
+                dom::focus_node(&primary);
             }
             redraw.force_update();
         }

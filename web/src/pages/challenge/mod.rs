@@ -12,13 +12,15 @@ mod workbench;
 
 use std::rc::Rc;
 
-use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 pub(crate) use self::prose::prose;
 use self::{list::List, reports::use_reports};
 use crate::{
-    base::{hooks::use_heading, icon::Glyph},
+    base::{
+        hooks::{use_heading, use_loaded},
+        icon::Glyph,
+    },
     state::challenge::{
         Content, listing,
         outcome::{OTHER, Outcome},
@@ -43,11 +45,8 @@ pub(crate) fn ChallengePage(ChallengeProps { name }: &ChallengeProps) -> Html {
 
 #[component]
 fn Download(ChallengeProps { name }: &ChallengeProps) -> Html {
-    let content = use_state(|| None);
-    let (settle, name) = (content.setter(), name.clone());
-    use_effect_with((), move |()| {
-        spawn_local(async move { settle.set(Some(Content::download(&name).await.map(Rc::new))) });
-    });
+    let name = name.clone();
+    let content = use_loaded(async move { Content::download(&name).await.map(Rc::new) });
     match &*content {
         None => html! { <p class="ch-waiting" role="status">{ "Loading the challenge…" }</p> },
         Some(Err(why)) => {

@@ -7,7 +7,7 @@ use web_sys::{File, HtmlInputElement};
 use yew::prelude::*;
 
 use crate::{
-    base::{file, icon::Glyph},
+    base::{file, icon::Glyph, location},
     state::challenge::{
         outcome::{Origin, Outcome},
         report,
@@ -29,7 +29,7 @@ pub(super) fn use_reports(on_open: Callback<()>) -> Reports {
             match file::read(&file, report::MAX_MEGABYTES).await.and_then(|text| report::parse(&text)) {
                 Ok(report) => {
                     let address = Outcome::publish(report, Origin::File(file.name()));
-                    let _ = gloo::utils::window().location().set_hash(&address);
+                    location::go(&address);
                     error.set(None);
                     on_open.emit(());
                 }

@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use super::prose::prose;
 use crate::{
-    base::icon::Glyph,
+    base::{handlers::sets, icon::Glyph},
     state::challenge::Content,
     views::widgets::{command::Command, project::project_links, text::filled},
 };
@@ -63,8 +63,7 @@ pub(super) fn Commands(ContentProps { content }: &ContentProps) -> Html {
     let (name, chosen) = (&content.challenge.name, use_state_eq(|| 0));
     let language = content.languages.get(*chosen).map_or("python", String::as_str);
     let choice = |(index, language): (usize, &String)| {
-        let (is_pressed, chosen) = (index == *chosen, chosen.setter());
-        html! { <button aria-pressed={is_pressed.to_string()} onclick={move |_| chosen.set(index)}>{ language }</button> }
+        html! { <button aria-pressed={(index == *chosen).to_string()} onclick={sets(&chosen, index)}>{ language }</button> }
     };
     html! {
         <ol class="ch-commands">

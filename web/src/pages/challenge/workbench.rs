@@ -3,7 +3,6 @@
 use std::rc::Rc;
 
 use lab_grader::report::Verdict;
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::{
@@ -16,7 +15,13 @@ use super::{
     use_redraw, verdict,
 };
 use crate::{
-    base::{hooks::use_heading, icon::Glyph, luck},
+    base::{
+        dom,
+        handlers::{sets, toggles},
+        hooks::use_heading,
+        icon::Glyph,
+        luck,
+    },
     state::{
         challenge::{Content, listings, outcome::Outcome},
         path, saved,
@@ -63,10 +68,8 @@ pub(super) fn Workbench(ContentProps { content }: &ContentProps) -> Html {
     let hint_presses = use_state_eq(|| 0);
     let newest_hint = use_node_ref();
     use_effect_with((*hint_presses, newest_hint.clone()), |(presses, hint)| {
-        if let Some(hint) = hint.cast::<HtmlElement>()
-            && *presses > 0
-        {
-            let _ = hint.focus();
+        if *presses > 0 {
+            dom::focus_node(hint);
         }
     });
     let latest = Outcome::latest(&challenge.name);
@@ -140,7 +143,6 @@ impl Page<'_> {
             let starter = self.content.starter.clone().unwrap_or_default();
             move |_| drop(editor.call("reset", &[starter.as_str().into()]))
         };
-        let is_expanded = self.is_expanded.clone();
         html! {
             <>
                 if is_solved { <b class="ch-solved"><Glyph name="done" /><span>{ "Solved" }</span></b> }
@@ -150,7 +152,7 @@ impl Page<'_> {
                         <Glyph name="replay" />
                     </button>
                     <button class="ui-icon ch-expand" aria-label="Expand the editor" aria-pressed={self.is_expanded.to_string()}
-                        onclick={move |_| is_expanded.set(!*is_expanded)}><Glyph name="down" /></button>
+                        onclick={toggles(&self.is_expanded)}><Glyph name="down" /></button>
                 }
             </>
         }
@@ -162,8 +164,7 @@ impl Page<'_> {
         if !self.has_editor() {
             return html! { <section class="ch-side"><h2>{ "Solve it on your machine" }</h2><Commands {content} /></section> };
         }
-        let is_edited = self.is_edited.setter();
-        html! { <Editor {content} handle={self.editor.clone()} on_run={self.run().reform(move |()| seed)} on_edit={move |()| is_edited.set(true)} /> }
+        html! { <Editor {content} handle={self.editor.clone()} on_run={self.run().reform(move |()| seed)} on_edit={sets(&self.is_edited, true)} /> }
     }
 
     fn task(&self) -> Html {

@@ -4,7 +4,6 @@ use std::{cell::RefCell, rc::Rc};
 
 use lab_common::sorted::SortedMap;
 use lab_lessons::interview::design::{Choice, Exercise, Listing, Report};
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::{
@@ -12,7 +11,14 @@ use super::{
     run::{Run, described_phases},
     selection::{self, Selection},
 };
-use crate::{base::hooks::use_heading, views::widgets::text::filled};
+use crate::{
+    base::{
+        dom,
+        handlers::{edit, on_submit},
+        hooks::use_heading,
+    },
+    views::widgets::text::filled,
+};
 
 thread_local! {
     /// The learner's last result for each system-design exercise, by exercise name. It is kept outside the UI
@@ -42,13 +48,7 @@ pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -
     let is_running =
         use_state(|| selection::was_run(name, &design) && LAST_RUNS.with_borrow(|runs| runs.get(name).is_none()));
     let run_count = use_state(|| 0);
-    let onsubmit = {
-        let is_running = is_running.setter();
-        move |event: SubmitEvent| {
-            event.prevent_default();
-            is_running.set(true);
-        }
-    };
+    let onsubmit = on_submit(&is_running, |is_running| is_running.set(true));
     let on_end = {
         let (design, is_running, run_count) = (design.clone(), is_running.setter(), run_count.clone());
         move |result: Result<Report, String>| {
@@ -79,18 +79,10 @@ pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -
                 </footer>
             </form>
             if let Some((ran, result)) = LAST_RUNS.with_borrow(|runs| runs.get(name).cloned()) {
-                <Results exercise={exercise.clone()} {result} is_stale={ran != design} run_count={*run_count} on_change={move |()| show(&form)} />
+                <Results exercise={exercise.clone()} {result} is_stale={ran != design} run_count={*run_count} on_change={move |()| dom::jump_to(&form)} />
             }
             { model_answer(exercise) }
         </div>
-    }
-}
-
-/// Focuses `form` and scrolls it to the top of the window.
-fn show(form: &NodeRef) {
-    if let Some(form) = form.cast::<HtmlElement>() {
-        let _ = form.focus();
-        form.scroll_into_view();
     }
 }
 
@@ -111,12 +103,10 @@ fn brief(exercise: &Exercise) -> Html {
 /// exercise. Selecting an option stores it in `selected`.
 fn choice(index: usize, choice: &Choice, selected: &UseStateHandle<Selection>, disabled: bool) -> Html {
     let options = choice.options.iter().enumerate().map(|(option, alternative)| {
-        let (checked, selected) = (selected.get(&index) == Some(&option), selected.clone());
-        let onchange = move |_: Event| {
-            let mut changed = (*selected).clone();
-            changed.insert(index, option);
-            selected.set(changed);
-        };
+        let checked = selected.get(&index) == Some(&option);
+        let onchange = edit(selected, move |selected, _| {
+            selected.insert(index, option);
+        });
         html! {
             <label>
                 <input type="radio" name={format!("choice-{index}")} required=true {checked} {onchange} />

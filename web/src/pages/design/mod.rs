@@ -9,12 +9,15 @@ mod selection;
 use std::{collections::BTreeMap, rc::Rc};
 
 use lab_lessons::interview::design::{Exercise, Listing, listings};
-use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 pub(crate) use self::failure::FailedRequirement;
 use crate::{
-    base::{hooks::use_heading, icon::Glyph, route::design_address},
+    base::{
+        hooks::{use_heading, use_loaded},
+        icon::Glyph,
+        route::design_address,
+    },
     state::library,
 };
 
@@ -78,9 +81,7 @@ struct DownloadProps {
 /// download fails.
 #[component]
 fn Download(&DownloadProps { listing }: &DownloadProps) -> Html {
-    let exercise = use_state(|| None);
-    let settle = exercise.setter();
-    use_effect_with((), move |()| spawn_local(async move { settle.set(Some(download(listing.name).await)) }));
+    let exercise = use_loaded(download(listing.name));
     match &*exercise {
         None => html! { <p class="sd-waiting" role="status">{ "Loading the exercise…" }</p> },
         Some(Err(why)) => {

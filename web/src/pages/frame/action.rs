@@ -7,22 +7,25 @@ use lab_lessons::{
     format::model::{Lesson, StepKind},
     questions::reply::Kind,
 };
-use wasm_bindgen::JsCast;
-use web_sys::{HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use super::{question, reply::reply};
 use crate::{
-    base::icon::Glyph,
+    base::{
+        dom::{self, focus},
+        handlers::sets,
+        icon::Glyph,
+        location,
+    },
     state::{
-        context::use_lab,
+        context::{sends, use_lab},
         lab::{
             ActiveQuestion, Lab, LessonCommand, OpenLessonView, PlaybackCommand, QuestionCommand, StepPhase, Verdict,
         },
         path::{self, NextLink},
         saved,
     },
-    views::widgets::markdown::formatted,
+    views::{quiz::on_press, widgets::markdown::formatted},
 };
 
 pub(super) const MAIN_BUTTON: &str = ".ls-action > .is-primary";
@@ -144,7 +147,7 @@ impl Primary {
             Self::LockIn => lab.send(QuestionCommand::LockIn),
             Self::Next => lab.send(LessonCommand::GoToStep(step + 1)),
             Self::BackToMyRun => lab.send(LessonCommand::BackToMyRun),
-            Self::Go(next_link) => drop(gloo::utils::window().location().set_hash(&next_link.address)),
+            Self::Go(next_link) => location::go(&next_link.address),
             Self::Restart => restart(lab),
             Self::Watch => lab.send(PlaybackCommand::Play),
             Self::Undo => lab.send(LessonCommand::UndoMove),
@@ -152,34 +155,6 @@ impl Primary {
             // The choices may be out of view.
             Self::Wait(_) => focus("form.question :is(input, textarea), .ls-offers button, .cl-button, .sc-act"),
         }
-    }
-}
-
-/// Whether `event` is the second click of a double click. The first has already given the main button another action.
-pub(super) fn is_repeated_click(event: &MouseEvent) -> bool {
-    event.detail() > 1
-}
-
-pub(super) fn element(selector: &str) -> Option<HtmlElement> {
-    gloo::utils::document().query_selector(selector).ok()??.dyn_into().ok()
-}
-
-pub(super) fn exists(selector: &str) -> bool {
-    matches!(gloo::utils::document().query_selector(selector), Ok(Some(_)))
-}
-
-pub(crate) fn focus(selector: &str) {
-    if let Some(found) = element(selector) {
-        let _ = found.focus();
-    }
-}
-
-/// Scrolls as little as brings the element `selector` into view.
-pub(super) fn reveal(selector: &str) {
-    let how = ScrollIntoViewOptions::new();
-    how.set_block(ScrollLogicalPosition::Nearest);
-    if let Some(found) = element(selector) {
-        found.scroll_into_view_with_scroll_into_view_options(&how);
     }
 }
 
@@ -227,35 +202,28 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     };
     let is_disabled = matches!(primary, Primary::Wait(_)) || primary == Primary::Choose && is_question_in_view;
     let step = course.step;
-    let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {
-        let lab = lab.clone();
-        html! { <button class="ui-quiet" aria-label={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /><span>{ label }</span></button> }
+    let quiet = |glyph: &'static str, label: &'static str, onclick: Callback<MouseEvent>| {
+        html! { <button class="ui-quiet" aria-label={label} {onclick}><Glyph name={glyph} /><span>{ label }</span></button> }
     };
     let is_watching = course.active.as_ref().is_some_and(ActiveQuestion::is_watching);
     let has_task = course.is_incident && !props.is_summary;
     // The verdict refers to this button by its name.
     let has_outcome = !is_watching && course.active.as_ref().is_some_and(ActiveQuestion::has_outcome);
     let help = if has_task {
-        quiet("todo", if course.scene.offers.is_empty() { "Goals" } else { "Actions" }, Box::new(|_| show_task()))
+        quiet("todo", if course.scene.offers.is_empty() { "Goals" } else { "Actions" }, Callback::from(|_| show_task()))
     } else if is_watching {
-        quiet("next", "Skip to the result", Box::new(|lab| lab.send(QuestionCommand::SkipOutcome)))
+        quiet("next", "Skip to the result", sends(&lab, QuestionCommand::SkipOutcome))
     } else if has_outcome {
-        quiet("replay", "Show me", Box::new(|lab| lab.send(QuestionCommand::ShowOutcome)))
+        quiet("replay", "Show me", sends(&lab, QuestionCommand::ShowOutcome))
     } else if is_hinted {
-        quiet("bolt", "Do it for me", Box::new(|lab| lab.send(LessonCommand::SolveStep)))
+        quiet("bolt", "Do it for me", sends(&lab, LessonCommand::SolveStep))
     } else if hint.is_some() {
-        quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(step))))
+        quiet("bulb", "Hint", sets(&hinted, Some(step)))
     } else {
         Html::default()
     };
-    let onclick = Callback::from({
-        let (lab, primary) = (lab.clone(), primary.clone());
-        move |event: MouseEvent| {
-            if !is_repeated_click(&event) {
-                primary.press(&lab, step);
-            }
-        }
-    });
+    let pressed = primary.clone();
+    let onclick = on_press(&lab, move |lab| pressed.press(lab, step));
     html! {
         <div class="ls-action">
             if !has_task {
@@ -266,7 +234,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
                 </div>
             }
             <button class="ui-button is-primary" ref={button} {onclick} aria-disabled={is_disabled.then_some("true")} data-asks={primary.asks(course).then_some("")}>{ primary.content(is_question_in_view) }</button>
-            <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.send(LessonCommand::GoToStep(step - 1)))) } }</span>
+            <span class="ls-back">if step > 0 { { quiet("left", "Back", sends(&lab, LessonCommand::GoToStep(step - 1))) } }</span>
             <span class={classes!("ls-help", has_outcome.then_some("is-named"))}>{ help }</span>
         </div>
     }
@@ -276,9 +244,9 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
 pub(super) fn offers(lab: &Lab, course: &OpenLessonView) -> Html {
     let (offers, latest) = (&course.scene.offers, course.scene.reply.as_ref());
     let button = |(index, label): &(usize, String)| {
-        let (lab, index) = (lab.clone(), *index);
+        let index = *index;
         let is_wrong = latest.is_some_and(|it| it.offer == Some(index) && it.verdict == Verdict::Wrong);
-        html! { <button key={index} class={classes!("ui-button", is_wrong.then_some("is-wrong"))} onclick={move |_| lab.send(LessonCommand::TakeOffer(index))}><span>{ formatted(label) }</span></button> }
+        html! { <button key={index} class={classes!("ui-button", is_wrong.then_some("is-wrong"))} onclick={sends(lab, LessonCommand::TakeOffer(index))}><span>{ formatted(label) }</span></button> }
     };
     html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
 }
@@ -295,10 +263,8 @@ fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase, Option<Verdic
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));
     use_effect_with(place, move |_| {
         let is_lost = is_focus_lost(is_first.replace(false));
-        if let Some(button) = button.cast::<HtmlElement>()
-            && is_lost
-        {
-            let _ = button.focus();
+        if is_lost {
+            dom::focus_node(&button);
         }
     });
 }

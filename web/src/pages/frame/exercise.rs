@@ -5,7 +5,7 @@ use yew::prelude::*;
 
 use crate::{
     state::{
-        context::{use_choose, use_lab},
+        context::{chooses, use_choose, use_lab},
         ui::{Dialog, UiAction},
     },
     views::widgets::{command::Command, text::filled},
@@ -23,7 +23,7 @@ pub(super) fn of(lesson: &str) -> Option<Exercise> {
 pub(super) fn ExerciseNote() -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let Some(exercise) = lab.lesson().and_then(|lesson| of(&lesson.name)) else { return Html::default() };
-    let onclick = Callback::from(move |_| choose.dispatch(UiAction::Dialog(Some(Dialog::Exercise))));
+    let onclick = chooses(&choose, UiAction::Dialog(Some(Dialog::Exercise)));
     html! {
         <>
             <p>{ filled(&exercise.goal) }</p>

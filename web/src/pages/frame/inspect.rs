@@ -3,14 +3,12 @@
 use std::rc::Rc;
 
 use lab_runtime::trace::{Event, EventKind, Names};
-use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
-    base::{icon::Glyph, pace},
+    base::{dom, icon::Glyph, pace},
     state::{
-        context::{use_choose, use_click, use_lab},
+        context::{chooses, use_choose, use_click, use_lab},
         lab::Snapshot,
         ui::{Dialog, Ui, UiAction},
     },
@@ -32,14 +30,13 @@ pub(super) struct InspectProps {
 #[component]
 pub(super) fn Inspect(props: &InspectProps) -> Html {
     let (InspectProps { snapshot, ui }, lab, choose) = (props, use_lab(), use_choose());
-    let (settings, help) =
-        (use_click(|| UiAction::Dialog(Some(Dialog::Settings))), use_click(|| UiAction::Dialog(Some(Dialog::Help))));
-    let share = use_click(|| UiAction::Dialog(Some(Dialog::Share)));
+    let open = |dialog| chooses(&choose, UiAction::Dialog(Some(dialog)));
     let message = |(index, event): (usize, &Event)| {
         let EventKind::Sent(frame) = &event.kind else { return None };
-        let (choose, id, view) = (choose.clone(), event.id, &snapshot.view);
+        let id = event.id;
+        let view = &snapshot.view;
         Some(html! {
-            <li key={id.0}><button aria-current={(ui.frame == Some(id)).then_some("true")} tabindex={if index == 0 { "0" } else { "-1" }} onclick={move |_| choose.dispatch(UiAction::Frame(id))}>
+            <li key={id.0}><button aria-current={(ui.frame == Some(id)).then_some("true")} tabindex={if index == 0 { "0" } else { "-1" }} onclick={chooses(&choose, UiAction::Frame(id))}>
                 <span>{ pace::seconds(event.at) }</span><b>{ format!("{} → {}", view.name(frame.from), view.name(frame.to)) }</b><span>{ &frame.label }</span>
             </button></li>
         })
@@ -53,9 +50,9 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
             <section class="ls-messages" aria-label="Protocol messages">
                 <header>
                     <h2>{ "Protocol messages" }</h2>
-                    <button class="btn low quiet" onclick={share}>{ "Share" }</button>
-                    <button class="btn low quiet" onclick={settings}>{ "Settings" }</button>
-                    <button class="btn low quiet" onclick={help}>{ "Help" }</button>
+                    <button class="btn low quiet" onclick={open(Dialog::Share)}>{ "Share" }</button>
+                    <button class="btn low quiet" onclick={open(Dialog::Settings)}>{ "Settings" }</button>
+                    <button class="btn low quiet" onclick={open(Dialog::Help)}>{ "Help" }</button>
                     <CloseButton />
                 </header>
                 <ol data-roving="vertical" aria-label="Newest first">{ for messages }</ol>
@@ -75,17 +72,10 @@ pub(crate) fn CloseButton() -> Html {
     use_effect_with(button.clone(), |button| {
         // If the user opened the console, its input field already has the focus.
         if gloo::utils::document().active_element().is_none_or(|active| active.tag_name() != "TEXTAREA") {
-            button.cast::<HtmlElement>().iter().for_each(|button| drop(button.focus()));
+            dom::focus_node(button);
         }
-        || drop(gloo::timers::callback::Timeout::new(0, return_focus).forget())
+        || drop(gloo::timers::callback::Timeout::new(0, || dom::focus("#inspect")).forget())
     });
 
     html! { <button class="ui-icon" aria-label="Close the inspector" ref={button} onclick={close}><Glyph name="x" /></button> }
-}
-
-/// Moves the keyboard focus back to the Inspect button. Called when the user closes the drawer that this button
-/// opens, which shows protocol messages and cluster details.
-fn return_focus() {
-    let button = gloo::utils::document().get_element_by_id("inspect").and_then(|it| it.dyn_into::<HtmlElement>().ok());
-    button.iter().for_each(|button| drop(button.focus()));
 }

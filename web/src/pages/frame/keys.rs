@@ -3,10 +3,13 @@
 use web_sys::{Element, KeyboardEvent};
 
 use super::{
-    action::{MAIN_BUTTON, element, exists},
+    action::MAIN_BUTTON,
     question::{self, QUESTION},
 };
-use crate::state::lab::{Lab, OpenLessonView, PlaybackCommand};
+use crate::{
+    base::dom::{exists, press},
+    state::lab::{Lab, OpenLessonView, PlaybackCommand},
+};
 
 /// The keys and their descriptions, for the help dialog.
 pub(crate) const KEYS: [(&str, &str); 5] = [
@@ -55,10 +58,4 @@ pub(crate) fn handle(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab,
         _ => return false,
     }
     true
-}
-
-fn press(selector: &str) {
-    if let Some(button) = element(selector) {
-        button.click();
-    }
 }

@@ -29,7 +29,7 @@ use yew::prelude::*;
 
 use self::{earlier::side, inspect::Inspect, pane::Pane, picker::Picker, playback::Playback};
 use crate::{
-    base::route::Section,
+    base::{dom, handlers::handler, route::Section},
     pages::site::SiteHeader,
     state::{context::use_lab, lab::Snapshot, ui::Ui},
     views::cluster::{ClusterPicture, Controls},
@@ -47,14 +47,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     let pointed = use_state_eq(|| None::<Part>);
     let Some(course) = &snapshot.course else { return Html::default() };
     let (step, is_inspecting) = (&course.scene, ui.inspecting && !snapshot.shows_only_metrics());
-    let onpointerover = Callback::from({
-        let pointed = pointed.setter();
-        move |event: PointerEvent| pointed.set(part_at(&event))
-    });
-    let onfocusin = Callback::from({
-        let pointed = pointed.setter();
-        move |event: FocusEvent| pointed.set(part_at(&event))
-    });
+    let onpointerover = handler(&pointed, |pointed, event: PointerEvent| pointed.set(part_at(&event)));
+    let onfocusin = handler(&pointed, |pointed, event: FocusEvent| pointed.set(part_at(&event)));
     let place = pane::place(course);
     let title =
         html! { <><b class="ls-title">{ &course.title }</b><small>{ place.trim_start_matches("Step ") }</small></> };
@@ -79,7 +73,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     let has_status = (layout != Some("is-text-first") || step.highlights.is_empty()) && !snapshot.shows_only_metrics();
     html! {
         <div class={classes!("ui-site", "ls-frame", layout, is_inspecting.then_some("is-inspecting"))} {onpointerover} {onfocusin}>
-            <button class="skip" onclick={|_: MouseEvent| action::focus(action::MAIN_BUTTON)}>{ "Skip to the main button" }</button>
+            <button class="skip" onclick={|_: MouseEvent| dom::focus(action::MAIN_BUTTON)}>{ "Skip to the main button" }</button>
             <SiteHeader section={Section::Course} title={title} />
             <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} side={side.clone().unwrap_or_default()} pointed={(*pointed).clone()} />
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">

@@ -10,7 +10,7 @@ use lab_lessons::{
 use yew::prelude::*;
 
 use crate::state::{
-    context::use_lab,
+    context::{sends, use_lab},
     lab::{LessonCommand, OpenLessonView},
     saved,
 };
@@ -45,10 +45,9 @@ pub(super) fn Steps(props: &StepsProps) -> Html {
         if !has_links || index > furthest {
             return bar;
         }
-        let lab = lab.clone();
         let name = step_name(&lesson, index);
         let current = (index == props.step).then_some("step");
-        html! { <button aria-label={format!("Go to step {}", index + 1)} title={name} aria-current={current} tabindex={if index == props.step { "0" } else { "-1" }} onclick={move |_| lab.send(LessonCommand::GoToStep(index))}>{ bar }</button> }
+        html! { <button aria-label={format!("Go to step {}", index + 1)} title={name} aria-current={current} tabindex={if index == props.step { "0" } else { "-1" }} onclick={sends(&lab, LessonCommand::GoToStep(index))}>{ bar }</button> }
     };
     html! { <div class="ui-steps" data-roving="horizontal">{ for (0..lesson.steps.len()).map(segment) }</div> }
 }

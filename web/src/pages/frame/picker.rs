@@ -8,7 +8,10 @@ use lab_runtime::view::ClusterView;
 use yew::prelude::*;
 
 use crate::{
-    state::{context::use_choose, ui::UiAction},
+    state::{
+        context::{chooses, use_choose},
+        ui::UiAction,
+    },
     views::cluster::PartitionChoice,
 };
 
@@ -25,8 +28,7 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
     let choose = use_choose();
     let view = &props.view;
     let tab = |scene: Option<Scene>| {
-        let choose = choose.clone();
-        let onclick = move |_| choose.dispatch(UiAction::Scene(scene));
+        let onclick = chooses(&choose, UiAction::Scene(scene));
         html! { <button aria-pressed={(scene == props.scene).to_string()} {onclick}>{ scene.map_or("cluster", Scene::name) }</button> }
     };
     let first = if view.security.is_some() { Scene::Gate } else { Scene::Flow };

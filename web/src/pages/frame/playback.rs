@@ -1,23 +1,26 @@
 //! The bar under a scene: play, step, scrub, speed, and the button that opens the tools.
 
-use lab_drawing::style::tone_class;
 use std::rc::Rc;
 
 use lab_common::{id::TopicPartition, text::tenths};
+use lab_drawing::style::tone_class;
 use lab_picture::motion::MAX_DELAY_MS;
 use lab_runtime::machine::Time;
-use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
 use crate::{
-    base::{icon::Glyph, pace},
+    base::{
+        handlers::{field_number, handler},
+        icon::Glyph,
+        pace,
+    },
     state::{
         backend::EventStep,
-        context::{use_click, use_lab},
+        context::{sends, use_click, use_lab},
         lab::{Lab, PlaybackCommand, Snapshot},
         ui::UiAction,
     },
-    views::motion::pace_label,
+    views::{motion::pace_label, timeline::on_speed},
 };
 
 /// The maximum number of recent user actions that get a tick mark on the time slider.
@@ -76,19 +79,8 @@ fn clock(snapshot: &Snapshot) -> String {
 }
 
 pub(crate) fn speed_menu(lab: &Lab, snapshot: &Snapshot) -> Html {
-    let speed = Callback::from({
-        let lab = lab.clone();
-        move |event: Event| {
-            event
-                .target_unchecked_into::<HtmlSelectElement>()
-                .value()
-                .parse()
-                .into_iter()
-                .for_each(|speed| lab.send(PlaybackCommand::SetSpeed(speed)))
-        }
-    });
     let option = |speed: f64| html! { <option value={speed.to_string()} selected={(speed - snapshot.speed).abs() < 1e-9}>{ format!("{speed}×") }</option> };
-    html! { <select aria-label="Speed" onchange={speed}>{ for pace::SPEEDS.into_iter().map(option) }</select> }
+    html! { <select aria-label="Speed" onchange={on_speed(lab)}>{ for pace::SPEEDS.into_iter().map(option) }</select> }
 }
 
 /// Draws the slider. It measures screen time, so that an election has as much of it as a long wait.
@@ -115,15 +107,11 @@ fn slider(lab: &Lab, snapshot: &Snapshot, focus: &TopicPartition) -> Html {
         let style = format!("left:max({}px,min({}))", 8 * (number - 1), bounds.join(","));
 
         // The keyboard reaches the same sentences in the strip.
-        let lab = lab.clone();
-        let onclick = move |_| lab.send(PlaybackCommand::Seek(at));
+        let onclick = sends(lab, PlaybackCommand::Seek(at));
         Some(html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} {onclick} title={callout.text.clone()} data-number={number.to_string()} aria-hidden="true" /> })
     });
 
-    let lab = lab.clone();
-    let oninput = move |event: InputEvent| {
-        lab.send(PlaybackCommand::Scrub(event.target_unchecked_into::<HtmlInputElement>().value_as_number()))
-    };
+    let oninput = handler(lab, |lab, event: InputEvent| lab.send(PlaybackCommand::Scrub(field_number(&event))));
     html! {
         <div class="ls-slider" style={format!("--at:{}", percent(playhead.screen))}>
             { marks }<>{ for numbers }</>

@@ -8,7 +8,7 @@ use wasm_bindgen::{JsCast, closure::Closure};
 use web_sys::{Element, ResizeObserver};
 use yew::prelude::*;
 
-use super::action::{element, focus, reveal};
+use crate::base::dom::{element, focus, reveal};
 
 /// The stem and the controls of a lesson's open question. It can take the focus.
 pub(super) const QUESTION: &str = ".ls-pane form:not(.is-locked) > fieldset.choices";

@@ -14,11 +14,11 @@ use super::{
     prose::Prose,
 };
 use crate::{
-    base::{icon::Glyph, route::BREAK},
+    base::{handlers::handler, icon::Glyph, route::BREAK},
     pages::{breaking, campaign},
     state::{
         challenge,
-        context::use_lab,
+        context::{sends, use_lab},
         driver,
         lab::{DirectedView, Lab, LessonCommand, OpenLessonView},
     },
@@ -54,10 +54,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
         exercise::of(&lesson.name).is_some(),
         lesson.native && !lab.is_live() && crate::state::browse::api::has_cluster(),
     );
-    let quiz_me = Callback::from({
-        let lab = lab.clone();
-        move |_| driver::quiz_me_afterwards(&lab)
-    });
+    let quiz_me = handler(&lab, |lab, _| driver::quiz_me_afterwards(lab));
     let notes = html! {
         <>
             if words.has("simplified") {
@@ -107,8 +104,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
 /// Renders the learner's own successful try with its way into the Sandbox, and the steps with a wrong answer.
 fn results(lab: &Lab, lesson: &Lesson, course: &OpenLessonView, view: &DirectedView) -> Html {
     let missed = |&step: &usize| {
-        let lab = lab.clone();
-        html! { <button class="ui-quiet" onclick={move |_| lab.send(LessonCommand::GoToStep(step))}>{ step_name(lesson, step) }</button> }
+        html! { <button class="ui-quiet" onclick={sends(&lab, LessonCommand::GoToStep(step))}>{ step_name(lesson, step) }</button> }
     };
     html! {
         <>

@@ -7,8 +7,6 @@ mod steps;
 
 use std::rc::Rc;
 
-use gloo::timers::callback::Timeout;
-use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
 use self::narration::Narration;
@@ -26,7 +24,10 @@ use crate::{
         path::{self, Stop},
         saved::{SavedProgress, use_saved_progress},
     },
-    views::widgets::project::project_links,
+    views::widgets::{
+        command::{copy_status, use_copy},
+        project::project_links,
+    },
 };
 
 const COMMAND: &str = "kafka-lab up";
@@ -57,25 +58,8 @@ pub(crate) fn Home(props: &HomeProps) -> Html {
 
 #[component]
 fn Ways() -> Html {
-    let (outcome, saved) = (use_state_eq(|| ""), use_saved_progress());
-    let copy = Callback::from({
-        let outcome = outcome.setter();
-        move |_: MouseEvent| {
-            let outcome = outcome.clone();
-            spawn_local(async move {
-                // Outside a secure context, `navigator.clipboard` is undefined.
-                let clipboard = gloo::utils::window().navigator().clipboard();
-                let is_copied =
-                    !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(COMMAND)).await.is_ok();
-                outcome.set(if is_copied {
-                    "Copied."
-                } else {
-                    "The browser blocked copying. Select the text instead."
-                });
-                Timeout::new(4000, move || outcome.set("")).forget();
-            });
-        }
-    });
+    let saved = use_saved_progress();
+    let (copy, outcome) = use_copy(&COMMAND.into());
     let way = |(href, glyph, name, text): (&'static str, &'static str, &'static str, &'static str)| {
         html! { <a class="ui-card" {href}><span class="ui-badge"><Glyph name={glyph} /></span><div><h2>{ name }</h2><p>{ text }</p></div><Glyph name="right" /></a> }
     };
@@ -85,7 +69,7 @@ fn Ways() -> Html {
             <section class="hm-real" aria-labelledby="real-cluster">
                 <h2 id="real-cluster"><a href={real_cluster_address()}>{ "Run it as a real cluster" }</a></h2>
                 <span class="hm-command"><code>{ COMMAND }</code><button class="ui-icon" aria-label="Copy the command" onclick={copy}><Glyph name="copy" /></button></span>
-                <p role="status">{ if outcome.is_empty() { "Works with standard Kafka clients." } else { *outcome } }</p>
+                <p role="status">{ outcome.map_or("Works with standard Kafka clients.", copy_status) }</p>
                 { project_links() }
             </section>
         </div>

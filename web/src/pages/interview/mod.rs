@@ -18,7 +18,7 @@ use crate::{
     base::{hooks::use_heading, route::Section},
     pages::{design::exercise_links, site::SiteHeader},
     state::{
-        context::use_lab,
+        context::{sends, use_lab},
         lab::{InterviewCommand, InterviewScreen, InterviewView, Lab, Snapshot},
         saved::InterviewAttempt,
         ui::Ui,
@@ -152,10 +152,7 @@ fn ways_on(lab: &Lab, attempt: &InterviewAttempt) -> Html {
     let main = |label, wants_follow_up| {
         button(lab, label, true, move |lab| lab.send(InterviewCommand::NextQuestion { wants_follow_up }))
     };
-    let skip = Callback::from({
-        let lab = lab.clone();
-        move |_: MouseEvent| lab.send(InterviewCommand::NextQuestion { wants_follow_up: false })
-    });
+    let skip = sends(&lab, InterviewCommand::NextQuestion { wants_follow_up: false });
     html! {
         if attempt.outcome().is_none() {
             <button type="button" class="ui-quiet" onclick={skip}>{ "Skip question" }</button>

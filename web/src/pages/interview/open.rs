@@ -3,12 +3,12 @@
 use std::rc::Rc;
 
 use lab_lessons::interview::answers::Answer;
-use web_sys::{Element, HtmlElement, HtmlTextAreaElement};
+use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 use super::{Footer, Unavailable};
 use crate::{
-    base::{hooks::use_heading, icon::Glyph},
+    base::{dom, handlers::field_value, hooks::use_heading, icon::Glyph},
     state::{
         context::use_lab,
         lab::{InterviewCommand, InterviewView},
@@ -16,7 +16,7 @@ use crate::{
         saved::{self, Outcome},
         typed,
     },
-    views::{quiz, widgets::text::filled},
+    views::widgets::text::filled,
 };
 
 #[derive(Properties, PartialEq)]
@@ -56,7 +56,7 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
     let given = String::clone(&text);
     let value = given.clone();
     let oninput = move |event: InputEvent| {
-        let value = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+        let value = field_value(&event);
         typed::save(question, &value);
         text.set(value);
     };
@@ -77,7 +77,7 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
         let card = card.clone();
         let has_hidden_points = has_hidden_points.setter();
         move |_: MouseEvent| {
-            hidden_points(&card).iter().for_each(quiz::reveal);
+            hidden_points(&card).iter().for_each(dom::reveal_element);
             has_hidden_points.set(false);
         }
     };
@@ -124,9 +124,9 @@ fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
     let (lab, answer, points) = (use_lab(), use_node_ref(), use_node_ref());
     // Focus the model answer, because the button that revealed it is gone. The key points get the space below it.
     use_effect_with((answer.clone(), points.clone()), |(answer, points)| {
-        points.cast::<Element>().iter().for_each(quiz::reveal);
+        points.cast::<Element>().iter().for_each(dom::reveal_element);
         if let Some(answer) = answer.cast::<HtmlElement>() {
-            quiz::reveal(&answer);
+            dom::reveal_element(&answer);
             drop(answer.focus());
         }
     });

@@ -12,7 +12,10 @@ use yew::prelude::*;
 
 use super::{ViewProps, review, topics};
 use crate::{
-    base::hooks::use_heading,
+    base::{
+        handlers::{on_submit, sets},
+        hooks::use_heading,
+    },
     state::{
         context::use_lab,
         driver,
@@ -37,15 +40,13 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let has_clock = use_state(|| false);
     let loading = use_state(Loading::default);
     let onsubmit = {
-        let lab = lab.clone();
         let options = options.clone();
         let has_clock = *has_clock;
         let report = loading.setter().to_callback();
-        move |event: SubmitEvent| {
-            event.prevent_default();
+        on_submit(&lab, move |lab| {
             let kind = if has_clock { InterviewKind::Timed } else { InterviewKind::Untimed };
-            driver::begin_interview(&lab, kind, (*options).clone(), report.clone());
-        }
+            driver::begin_interview(lab, kind, (*options).clone(), report.clone());
+        })
     };
     let is_busy = matches!(*loading, Loading::Files { .. });
 
@@ -55,7 +56,7 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             name,
             None,
             options.level == letter,
-            set(&options, InterviewOptions { level: letter.into(), ..(*options).clone() }),
+            sets(&options, InterviewOptions { level: letter.into(), ..(*options).clone() }),
         )
     };
     let length = |minutes: usize| {
@@ -65,10 +66,10 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             &name,
             Some(detail),
             options.minutes == minutes,
-            set(&options, InterviewOptions { minutes, ..(*options).clone() }),
+            sets(&options, InterviewOptions { minutes, ..(*options).clone() }),
         )
     };
-    let toggle_clock = set(&has_clock, !*has_clock);
+    let toggle_clock = sets(&has_clock, !*has_clock);
 
     let readiness = Readiness::of(&saved);
     let due = review::due(&saved, &readiness, &options.level);
@@ -128,7 +129,7 @@ fn focus_review(_: MouseEvent) {
 
 fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readiness, saved: &SavedProgress) -> Html {
     let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**options).clone() };
-    let shortcut = |label: &str, modules| html! { <button type="button" class="ui-quiet" onclick={set(options, with(modules))}>{ label }</button> };
+    let shortcut = |label: &str, modules| html! { <button type="button" class="ui-quiet" onclick={sets(options, with(modules))}>{ label }</button> };
     let mut started = BTreeSet::new();
     let mut weak = BTreeSet::new();
     for topic in &readiness.topics {
@@ -142,7 +143,7 @@ fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readine
 
     let tile = |topic: &Topic| {
         let checked = options.modules.contains(topic.name);
-        let onchange = set(options, with(&options.modules ^ &BTreeSet::from([topic.name.to_owned()])));
+        let onchange = sets(options, with(&options.modules ^ &BTreeSet::from([topic.name.to_owned()])));
         html! {
             <label>
                 <input type="checkbox" name="topic" aria-label={topic.name} aria-description={topics::description(topic, saved)} {checked} {onchange} />
@@ -168,12 +169,6 @@ fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readine
 
 fn all_modules() -> BTreeSet<String> {
     modules().into_iter().map(String::from).collect()
-}
-
-/// Returns an event handler that ignores its event and sets `state` to `value`.
-fn set<T: Clone + 'static, E>(state: &UseStateHandle<T>, value: T) -> Callback<E> {
-    let state = state.setter();
-    Callback::from(move |_| state.set(value.clone()))
 }
 
 /// Renders a radio button as a tile labelled `name`, with `detail` as its subtitle and accessible

@@ -8,15 +8,12 @@ mod catalog;
 mod challenge;
 mod lesson;
 
-use std::rc::Rc;
-
 use lab_lessons::course::catalog::course_entries;
-use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use self::catalog::{Content, Page, Step};
 use super::site::{self, fetch_contents};
-use crate::{state::library, views::widgets::text::filled};
+use crate::{base::hooks::use_loaded, state::library, views::widgets::text::filled};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct PlainProps {
@@ -26,22 +23,16 @@ pub(crate) struct PlainProps {
 
 #[component]
 pub(crate) fn PlainPage(PlainProps { path }: &PlainProps) -> Html {
-    let catalog = use_state(|| None);
-    use_effect_with(catalog.setter(), |catalog| {
-        let catalog = catalog.clone();
-        spawn_local(async move {
-            fetch_contents().await;
-            let names = course_entries().iter().map(|lesson| lesson.name).chain([library::ANSWERS]);
-            if let Err(why) = library::fetch_all(names.collect(), &|_, _| ()).await {
-                return catalog.set(Some(Err(why)));
-            }
-            catalog.set(Some(catalog::pages().await.map(Rc::new)));
-        });
+    let catalog = use_loaded(async {
+        fetch_contents().await;
+        let names = course_entries().iter().map(|lesson| lesson.name).chain([library::ANSWERS]);
+        library::fetch_all(names.collect(), &|_, _| ()).await?;
+        catalog::pages().await
     });
     let Some(catalog) = &*catalog else { return Html::default() };
     let rendered = catalog.as_ref().map_err(String::clone).and_then(|pages| {
         if path.is_empty() {
-            return Ok(serde_json::to_string(&**pages).map_err(|error| error.to_string())?.into());
+            return Ok(serde_json::to_string(pages).map_err(|error| error.to_string())?.into());
         }
         article(pages.iter().find(|page| page.path == *path).ok_or("there is no such page")?, pages)
     });

@@ -13,18 +13,18 @@ use super::{
     share::ShareForm,
     word::Glossary,
 };
-use crate::pages::site::progress::Progress;
 use crate::{
-    base::icon::Hotkey,
+    base::{handlers::handler, icon::Hotkey},
     pages::{
         frame::{
             self,
             exercise::{self, ExerciseSteps},
         },
         keys::KEYS,
+        site::progress::Progress,
     },
     state::{
-        context::use_choose,
+        context::{chooses, use_choose},
         lab::Snapshot,
         settings::{Settings, Theme},
         ui::{Dialog, Ui, UiAction},
@@ -60,12 +60,9 @@ pub(crate) fn Dialogs(props: &DialogsProps) -> Html {
             }
         });
     }
-    let ontab = {
-        let panel = panel.clone();
-        Callback::from(move |event: KeyboardEvent| trap_focus(&event, &panel))
-    };
+    let ontab = handler(&panel, |panel, event| trap_focus(&event, panel));
     let Some(dialog) = props.ui.dialog else { return Html::default() };
-    let close = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Dialog(None)));
+    let close = chooses(&choose, UiAction::Dialog(None));
     let inside = Callback::from(|event: MouseEvent| event.stop_propagation());
     let (title, body) = match dialog {
         Dialog::Build => ("Build a cluster", html! { <Builder seed={props.snapshot.seed.unwrap_or(1)} /> }),
@@ -163,10 +160,7 @@ fn SettingsForm(props: &SettingsProps) -> Html {
             choose.dispatch(UiAction::Settings(settings));
         })
     };
-    let theme = |theme: Theme| {
-        let (choose, settings) = (choose.clone(), props.settings.clone());
-        Callback::from(move |_| choose.dispatch(UiAction::Settings(Settings { theme, ..settings.clone() })))
-    };
+    let theme = |theme: Theme| chooses(&choose, UiAction::Settings(Settings { theme, ..props.settings.clone() }));
     html! {
         <>
             <fieldset><legend><h2>{ "Theme" }</h2></legend>

@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::{
-    base::route::SANDBOX,
+    base::{handlers::handler, route::SANDBOX},
     pages::frame::action::restart,
     state::{context::use_lab, driver},
 };
@@ -12,10 +12,7 @@ use crate::{
 pub(super) fn ResetForm() -> Html {
     let lab = use_lab();
     let own = lab.workspace().address.clone().filter(|address| address != SANDBOX);
-    let restart = |address: String| {
-        let lab = lab.clone();
-        Callback::from(move |_: MouseEvent| driver::restart_at(&lab, &address))
-    };
+    let restart = |address: String| handler(&lab, move |lab, _| driver::restart_at(lab, &address));
     html! {
         <div class="sb-form">
             <p>{ "This discards your actions, branches and console output. To keep this run, copy its link with Share first." }</p>

@@ -4,11 +4,16 @@ use std::rc::Rc;
 
 use lab_runtime::machine::Time;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{HtmlElement, HtmlInputElement};
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
-    base::{icon::Glyph, location::absolute},
+    base::{
+        dom,
+        handlers::{self, field_value},
+        icon::Glyph,
+        location::absolute,
+    },
     state::{
         backend::{Backend, Session},
         context::use_lab,
@@ -138,16 +143,10 @@ fn Shared(SharedProps { content, title, now_ms, length_ms }: &SharedProps) -> Ht
     let view = draft.embedding(content, *length_ms).map(|embedding| absolute("embed.html", &embedding.fragment(title)));
     let newest = use_node_ref();
     use_effect_with((draft.captions.len(), newest.clone()), |(_, newest)| {
-        newest.cast::<HtmlElement>().iter().for_each(|field| drop(field.focus()));
+        dom::focus_node(newest);
     });
-    let edit = |change: Change| {
-        let draft = draft.clone();
-        Callback::from(move |event: InputEvent| {
-            let mut changed = (*draft).clone();
-            change(&mut changed, event.target_unchecked_into::<HtmlInputElement>().value());
-            draft.set(changed);
-        })
-    };
+    let edit =
+        |change: Change| handlers::edit(&draft, move |draft, event: InputEvent| change(draft, field_value(&event)));
     let time = |label: String, value: &String, oninput: Callback<InputEvent>| {
         html! { <input type="number" aria-label={label} min="0" max={MAX_SECONDS.to_string()} step="any" value={value.clone()} {oninput} /> }
     };
@@ -162,16 +161,11 @@ fn Shared(SharedProps { content, title, now_ms, length_ms }: &SharedProps) -> Ht
             </li>
         }
     };
-    let add = Callback::from({
-        let draft = draft.clone();
-        let now_ms = *now_ms;
-        move |_: MouseEvent| {
-            let mut changed = (*draft).clone();
-            // The first caption introduces the view, and so begins with it.
-            let start = if changed.from.is_empty() { "0".into() } else { changed.from.clone() };
-            changed.captions.push((if changed.captions.is_empty() { start } else { seconds(now_ms) }, String::new()));
-            draft.set(changed);
-        }
+    let now = seconds(*now_ms);
+    let add = handlers::edit(&draft, move |draft, _| {
+        // The first caption introduces the view, and so begins with it.
+        let start = if draft.from.is_empty() { "0".into() } else { draft.from.clone() };
+        draft.captions.push((if draft.captions.is_empty() { start } else { now.clone() }, String::new()));
     });
     let is_step = matches!(content, Content::Step { .. });
     html! {

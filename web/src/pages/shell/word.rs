@@ -7,6 +7,7 @@ use web_sys::{Element, Event, KeyboardEvent};
 use yew::prelude::*;
 
 use crate::{
+    base::handlers::toggles,
     pages::site::{ArticleList, Chapter, aliases},
     state::{
         context::{use_click, use_lab},
@@ -97,10 +98,7 @@ pub(crate) fn Glossary() -> Html {
         on_stage().into_iter().filter(is_known).map(|word| word.name).collect::<Vec<_>>()
     });
     let is_limited = use_state(|| false);
-    let onchange = Callback::from({
-        let is_limited = is_limited.clone();
-        move |_: Event| is_limited.set(!*is_limited)
-    });
+    let onchange = toggles(&is_limited);
     // Following a link to the lesson that is already open does not change the URL, so close the dialog explicitly.
     let on_follow = use_click(|| UiAction::Dialog(None));
     html! {

@@ -1,6 +1,5 @@
 //! The articles of one reference chapter, alphabetical and with a filter. The handbook and the glossary dialog share it.
 
-use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
 use super::{
@@ -10,7 +9,7 @@ use super::{
     reference::{Article, Definition},
     search::MAX_QUERY_CHARS,
 };
-use crate::base::route::plain_name;
+use crate::base::{dom, handlers::field_value, route::plain_name};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct ArticleListProps {
@@ -38,13 +37,10 @@ pub(crate) struct ArticleListProps {
 pub(crate) fn ArticleList(props: &ArticleListProps) -> Html {
     let (filter, target) = (use_state(String::new), use_node_ref());
     use_effect_with((props.target, props.has_messages, target.clone()), |(.., target)| {
-        if let Some(target) = target.cast::<HtmlElement>() {
-            let _ = target.focus();
-            target.scroll_into_view();
-        }
+        dom::jump_to(target);
     });
     let oninput = use_callback(filter.setter(), |event: InputEvent, filter| {
-        filter.set(event.target_unchecked_into::<HtmlInputElement>().value());
+        filter.set(field_value(&event));
     });
     let (all, query) = (props.chapter.articles(), filter.trim().to_lowercase());
     let is_allowed = |article: &&Article| props.only.as_ref().is_none_or(|names| names.contains(&article.name));

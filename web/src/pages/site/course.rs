@@ -6,11 +6,9 @@ use lab_lessons::course::{self, CORE, Entry, LearningPath, OWN, PathChallenge, c
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::progress::Progress;
-use super::{counted, lesson_address, search::SearchField, show_top};
-use crate::base::route::PROGRESS;
+use super::{counted, lesson_address, progress::Progress, search::SearchField, show_top};
 use crate::{
-    base::icon::Glyph,
+    base::{handlers::handler, icon::Glyph, route::PROGRESS},
     pages::campaign,
     state::{
         challenge::{self, Listing},
@@ -59,10 +57,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
     });
     let body = match (with_chapters, shown) {
         (Some(path), _) => {
-            let on_open = Callback::from({
-                let opened = opened.clone();
-                move |index: usize| opened.set(Some(index))
-            });
+            let on_open = handler(&opened, |opened, index: usize| opened.set(Some(index)));
             chapters::chapters(path, next.filter(|_| is_next_in_chapter), *opened, &on_open, &saved)
         }
         (None, Some(path)) => path_stops(path, next, &saved),

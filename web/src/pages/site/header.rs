@@ -5,7 +5,7 @@ use yew::prelude::*;
 
 use super::search::SearchField;
 use crate::{
-    base::{icon::Glyph, route::Section},
+    base::{handlers::toggles, icon::Glyph, route::Section},
     state::{browse::api::has_cluster, context::Handles, settings::Settings, ui::UiAction},
 };
 
@@ -34,10 +34,7 @@ pub(crate) struct SiteHeaderProps {
 #[component]
 pub(crate) fn SiteHeader(props: &SiteHeaderProps) -> Html {
     let is_open = use_state_eq(|| false);
-    let toggle = Callback::from({
-        let is_open = is_open.clone();
-        move |_: MouseEvent| is_open.set(!*is_open)
-    });
+    let toggle = toggles(&is_open);
     let on_reveal = use_callback(is_open.setter(), |(), is_open| is_open.set(true));
     let close_on_link = use_callback(is_open.setter(), |event: MouseEvent, is_open| {
         if event.target_dyn_into::<Element>().is_some_and(|target| matches!(target.closest("a"), Ok(Some(_)))) {

@@ -23,7 +23,7 @@ use yew::prelude::*;
 pub(crate) use self::course::path_place;
 use crate::{
     base::{
-        focus,
+        dom, focus,
         hooks::use_title,
         route::{Document, Section, lesson_address},
     },
@@ -86,9 +86,7 @@ pub(crate) fn Title(props: &TitleProps) -> Html {
 /// the clicked link disappears with the old page.
 fn show_top(heading: &NodeRef) {
     gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
-    if let Some(heading) = heading.cast::<web_sys::HtmlElement>()
-        && focus::is_unclaimed()
-    {
-        let _ = heading.focus();
+    if focus::is_unclaimed() {
+        dom::focus_node(heading);
     }
 }

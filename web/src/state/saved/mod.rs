@@ -5,12 +5,12 @@ pub(crate) mod run;
 
 use std::cell::Cell;
 
-use gloo::events::EventListener;
 pub(crate) use lab_controller::saved::*;
 use lab_lessons::course::{self, OWN};
 use yew::prelude::*;
 
 use crate::base::{
+    hooks::use_window_state,
     lenient::to_json,
     storage::{Storage, is_embedded},
 };
@@ -119,14 +119,5 @@ pub(crate) fn has_moved(changed: &Event, address: &str) -> bool {
 /// A hook that returns the learner's stored progress, and re-renders when another tab or an import changes it.
 #[hook]
 pub(crate) fn use_saved_progress() -> SavedProgress {
-    let saved = use_state(load);
-    {
-        let set = saved.setter();
-        use_effect_with((), move |()| {
-            let window = web_sys::window().expect("a page has a window");
-            let listener = EventListener::new(&window, CHANGED, move |_| set.set(load()));
-            move || drop(listener)
-        });
-    }
-    (*saved).clone()
+    SavedProgress::clone(&use_window_state(CHANGED, load))
 }

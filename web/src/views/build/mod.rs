@@ -8,12 +8,14 @@ mod processors;
 use gloo::timers::callback::Timeout;
 use lab_controller::panels::builder::invalid_component;
 use lab_diagnosis::moves::{PRESETS, Preset};
-use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use self::part::{LineEdit, Part};
 use crate::{
-    base::icon::Icon,
+    base::{
+        handlers::{field_value, handler},
+        icon::Icon,
+    },
     state::{
         backend::{Backend, Draft, Scenario, begin, built_in_text},
         context::{use_choose, use_lab},
@@ -90,11 +92,11 @@ pub(crate) fn Builder(props: &BuilderProps) -> Html {
     let wrong = draft.wrong().map(str::to_owned).or_else(|| (*rejected).clone());
     html! {
         <div class="build">
-            <Starts text={draft.text().to_owned()} onpick={change.clone()} />
+            { starts(&draft, &change) }
             <fieldset class="parts" disabled={draft.is_behind()} aria-label="Components">
                 { for SECTIONS.iter().map(|section| self::section(&draft, section, &change)) }
             </fieldset>
-            <Text text={draft.text().to_owned()} change={change} textarea={textarea.clone()} />
+            { text_field(&draft, &change, &textarea) }
             <div class="foot">
                 if let Some(why) = wrong { <p class="warn" role="alert">{ why }</p> } else {
                     <p class="mid" role="status">{ if *trying { "Checking the cluster …" } else { "Your edits are kept when you close this dialog. Compare replays your actions on the new cluster." } }</p>
@@ -137,8 +139,7 @@ fn section(
     change: &Change,
 ) -> Html {
     let put = |line: usize| {
-        let change = change.clone();
-        Callback::from(move |put: LineEdit| {
+        handler(change, move |change, put: LineEdit| {
             change.emit(Box::new(move |draft| match &put {
                 LineEdit::Choice(key, value) => draft.choose(line, key, value.as_deref()),
                 LineEdit::Name(name) => draft.rename(line, name),
@@ -147,8 +148,7 @@ fn section(
         })
     };
     let add = |kind: &'static str| {
-        let change = change.clone();
-        let onclick = Callback::from(move |_: MouseEvent| change.emit(Box::new(move |draft| draft.add(kind))));
+        let onclick = handler(change, move |change, _| change.emit(Box::new(move |draft| draft.add(kind))));
         html! { <button key={kind} type="button" class="btn low" {onclick}><Icon name="plus" class="s" />{ format!("Add {kind}") }</button> }
     };
     let lines = draft.lines().iter().enumerate().filter(|(_, line)| kinds.contains(&line.kind));
@@ -164,31 +164,23 @@ fn section(
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct StartsProps {
-    text: String,
-    onpick: Change,
-}
-
 /// Renders a button for each of the Sandbox's presets, which loads its scenario into the cluster builder.
-#[component]
-fn Starts(props: &StartsProps) -> Html {
+fn starts(draft: &Draft, change: &Change) -> Html {
     let with_text = |preset: &'static Preset| {
         let (_, text) = Scenario::built_in().iter().find(|(name, _)| *name == preset.built_in_name())?;
         Some((preset, *text))
     };
     let presets = || PRESETS.iter().filter_map(with_text);
     let start = |(preset, text): (&'static Preset, &'static str)| {
-        let onpick = props.onpick.clone();
-        let onclick = Callback::from(move |_: MouseEvent| onpick.emit(Box::new(move |draft| draft.write(text.into()))));
-        html! { <button key={preset.name} type="button" class="btn low" aria-pressed={(props.text == text).to_string()} {onclick}>{ preset.title }</button> }
+        let onclick = handler(change, move |change, _| change.emit(Box::new(move |draft| draft.write(text.into()))));
+        html! { <button key={preset.name} type="button" class="btn low" aria-pressed={(draft.text() == text).to_string()} {onclick}>{ preset.title }</button> }
     };
 
     // A claim or a description applies only to an unedited scenario.
-    let claim = presets().find(|(_, text)| *text == props.text).map(|(preset, _)| preset.claim);
-    let is_built_in = Scenario::built_in().iter().any(|(_, text)| *text == props.text);
+    let claim = presets().find(|(_, text)| *text == draft.text()).map(|(preset, _)| preset.claim);
+    let is_built_in = Scenario::built_in().iter().any(|(_, text)| *text == draft.text());
     let description =
-        if is_built_in { props.text.lines().next().and_then(|line| line.strip_prefix("# ")) } else { None };
+        if is_built_in { draft.text().lines().next().and_then(|line| line.strip_prefix("# ")) } else { None };
     html! {
         <div class="begin">
             <div class="starts" role="group" aria-label="Start from">
@@ -200,24 +192,15 @@ fn Starts(props: &StartsProps) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct TextProps {
-    text: String,
-    change: Change,
-    textarea: NodeRef,
-}
-
-#[component]
-fn Text(props: &TextProps) -> Html {
-    let change = props.change.clone();
-    let oninput = Callback::from(move |event: InputEvent| {
-        let text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+fn text_field(draft: &Draft, change: &Change, textarea: &NodeRef) -> Html {
+    let oninput = handler(change, |change, event: InputEvent| {
+        let text = field_value(&event);
         change.emit(Box::new(move |draft| draft.write(text.clone())));
     });
     html! {
         <label class="text">
             <b>{ "Scenario text" }</b>
-            <textarea ref={props.textarea.clone()} class="mono" spellcheck="false" value={props.text.clone()} {oninput} />
+            <textarea ref={textarea} class="mono" spellcheck="false" value={draft.text().to_owned()} {oninput} />
         </label>
     }
 }

@@ -1,10 +1,10 @@
 //! One scenario line as form fields. Common and explicitly set keys get a field; the rest are in a drop-down list.
 
-use web_sys::{HtmlInputElement, HtmlSelectElement};
+use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use crate::{
-    base::icon::Icon,
+    base::{handlers::field_value, icon::Icon},
     state::backend::{Choice, Line},
 };
 
@@ -113,7 +113,7 @@ fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
         "accident" => "fault",
         kind => return html! { <b class="name">{ format!("{kind} {}", line.name) }</b> },
     };
-    let onchange = put.reform(|event: Event| LineEdit::Name(event.target_unchecked_into::<HtmlInputElement>().value()));
+    let onchange = put.reform(|event: Event| LineEdit::Name(field_value(&event)));
     let what = if label == line.kind { "name" } else { label };
     html! {
         <label class="named"><span>{ label }</span>
@@ -141,21 +141,19 @@ fn field(choice: &Choice, whose: &str, put: &Callback<LineEdit>) -> Html {
     let values = choice.values();
     let by_default = if choice.default.is_empty() { String::new() } else { format!("\nDefault: {}", choice.default) };
     let input = if values.is_empty() {
-        let onchange =
-            put.reform(move |event: Event| to_edit(event.target_unchecked_into::<HtmlInputElement>().value()));
+        let onchange = put.reform(move |event: Event| to_edit(field_value(&event)));
         let value = if choice.said { choice.value.clone() } else { String::new() };
         // Escape closes the dialog before the field reports its change.
         let (put, before) = (put.clone(), value.clone());
         let onkeydown = Callback::from(move |event: KeyboardEvent| {
-            let typed = event.target_unchecked_into::<HtmlInputElement>().value();
+            let typed = field_value(&event);
             if event.key() == "Escape" && typed != before {
                 put.emit(to_edit(typed));
             }
         });
         html! { <input class="field" aria-label={name} aria-description={unit(key)} placeholder={choice.default.clone()} {value} {onchange} {onkeydown} /> }
     } else {
-        let onchange =
-            put.reform(move |event: Event| to_edit(event.target_unchecked_into::<HtmlSelectElement>().value()));
+        let onchange = put.reform(move |event: Event| to_edit(field_value(&event)));
         // The scenario text may set a value that is not among the options.
         let other = Some(choice.value.as_str()).filter(|value| !values.contains(value));
         // The browser ignores `selected` once the user has chosen an option, so set the element's value too.

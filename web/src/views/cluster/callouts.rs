@@ -1,22 +1,22 @@
 //! The callouts: each has its number on a part of the picture, and its sentence in a strip of fixed height below it.
 
-use lab_drawing::style::tone_class;
 use std::rc::Rc;
 
+use lab_drawing::style::tone_class;
 use lab_lessons::format::scene::Part;
 use web_sys::Element;
 use yew::prelude::*;
 
 use super::asides;
 use crate::{
-    base::hooks::use_size,
+    base::{dom::select, hooks::use_size},
     state::{
         context::use_choose,
         lab::{Callout, Narration, Snapshot},
         ui::{UiAction, UiDispatcher},
     },
     views::{
-        motion::map::{ruler, select, use_changes},
+        motion::map::{ruler, use_changes},
         widgets::text::filled,
     },
 };

@@ -8,7 +8,7 @@ use yew::prelude::*;
 
 use crate::{
     state::{
-        context::{use_choose, use_lab},
+        context::{chooses, sends, use_choose, use_lab},
         lab::{PlaybackCommand, Snapshot},
         model,
         ui::UiAction,
@@ -29,10 +29,7 @@ pub(crate) fn Caption(props: &CaptionProps) -> Html {
     let event = lab.history(|history| history.caption(props.snapshot.now, tells).cloned());
     let forgotten = lab.history(|history| history.is_pruned_until(props.snapshot.now));
     let words = event.map(|event| {
-        let why = {
-            let id = event.id;
-            Callback::from(move |_| choose.dispatch(UiAction::Why(id)))
-        };
+        let why = chooses(&choose, UiAction::Why(event.id));
         let chip = match &event.kind {
             EventKind::Sent(frame) => html! {
                 <svg width="44" height="18" aria-hidden="true"><Chip api_key={frame.api_key} response={frame.response} records={frame.records} hot=true x=19.0 y=9.0 /></svg>
@@ -48,10 +45,7 @@ pub(crate) fn Caption(props: &CaptionProps) -> Html {
         }
     });
     let waits = (!props.snapshot.waits.is_empty()).then(|| {
-        let run = {
-            let lab = lab.clone();
-            Callback::from(move |_: MouseEvent| lab.send(PlaybackCommand::Play))
-        };
+        let run = sends(&lab, PlaybackCommand::Play);
         html! {
             <>
                 <span class="words" role="status"><b>{ "Requested: " }</b>{ model::summarize(&props.snapshot.waits) }{ ". This completes when the simulation runs." }</span>

@@ -8,10 +8,13 @@ use lab_runtime::view::ClusterView;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::state::{
-    context::use_choose,
-    model::{self, directories},
-    ui::UiAction,
+use crate::{
+    base::handlers::{field_index, field_value},
+    state::{
+        context::use_choose,
+        model::{self, directories},
+        ui::UiAction,
+    },
 };
 
 /// Returns the scenes that have something to show in this cluster.
@@ -51,7 +54,7 @@ pub(crate) fn SceneChoice(props: &SceneChoiceProps) -> Html {
         select.cast::<HtmlSelectElement>().iter().for_each(|select| select.set_value(scene.map_or("", Scene::name)));
     });
     let onchange = move |event: Event| {
-        choose.dispatch(UiAction::Scene(Scene::named(&event.target_unchecked_into::<HtmlSelectElement>().value())));
+        choose.dispatch(UiAction::Scene(Scene::named(&field_value(&event))));
     };
     let option = |scene: Scene| {
         let name = if scene == Scene::Flow { "records" } else { scene.name() };
@@ -80,8 +83,7 @@ pub(crate) fn PartitionChoice(props: &PartitionChoiceProps) -> Html {
     let option = |it: &TopicPartition| html! { <option key={it.to_string()} selected={*it == props.partition}>{ it.to_string() }</option> };
     let options: Html = partitions.iter().map(option).collect();
     let onchange = move |event: Event| {
-        let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index() as usize;
-        partitions.get(index).into_iter().for_each(|name| choose.dispatch(UiAction::Large(name.clone())));
+        partitions.get(field_index(&event)).into_iter().for_each(|name| choose.dispatch(UiAction::Large(name.clone())));
     };
     html! { <select class="field" aria-label="Partition" {onchange}>{ options }</select> }
 }

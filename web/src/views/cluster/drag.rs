@@ -85,20 +85,18 @@ fn handle(lab: &Lab, state: &RefCell<Option<Drag>>, event: &Event) -> bool {
 pub(super) fn ReplicaDrag() -> Html {
     let (lab, redraw) = (use_lab(), use_force_update());
     let state = use_mut_ref(|| None::<Drag>);
-    {
-        let state = Rc::clone(&state);
-        use_effect_with((), move |()| {
-            let listeners = ["pointerdown", "pointermove", "pointerup", "pointercancel", "keydown"].map(|kind| {
-                let (lab, state, redraw) = (lab.clone(), Rc::clone(&state), redraw.clone());
-                EventListener::new(&gloo::utils::document(), kind, move |event| {
-                    if handle(&lab, &state, event) {
-                        redraw.force_update();
-                    }
-                })
-            });
-            move || drop(listeners)
+    let shared = Rc::clone(&state);
+    use_effect_with((), move |()| {
+        let listeners = ["pointerdown", "pointermove", "pointerup", "pointercancel", "keydown"].map(|kind| {
+            let (lab, state, redraw) = (lab.clone(), Rc::clone(&shared), redraw.clone());
+            EventListener::new(&gloo::utils::document(), kind, move |event| {
+                if handle(&lab, &state, event) {
+                    redraw.force_update();
+                }
+            })
         });
-    }
+        move || drop(listeners)
+    });
     let state = state.borrow();
     let Some(drag @ Drag { position: Some((x, y)), .. }) = &*state else { return Html::default() };
     let outline = |broker: &NodeId| {

@@ -15,7 +15,7 @@ pub(crate) use self::{
 };
 use super::buttons::use_controls;
 use crate::{
-    base::icon::Glyph,
+    base::{handlers::on_submit, icon::Glyph},
     state::{
         context::{use_choose, use_lab},
         lab::{ClusterCommand, SandboxCommand},
@@ -89,21 +89,15 @@ pub(crate) struct ProcessingFormProps {
 pub(crate) fn ProcessingForm(props: &ProcessingFormProps) -> Html {
     let (lab, choose, field, consumer) = (use_lab(), use_choose(), use_node_ref(), props.consumer);
     let current = use_memo(consumer, |id| lab.view().consumers().find(|it| it.id == *id).cloned().unwrap_or_default());
-    let onsubmit = {
-        let field = field.clone();
-        Callback::from(move |event: SubmitEvent| {
-            event.prevent_default();
-            // The browser has already checked that the value is a whole number within the limits.
-            let Some(ms) = field.cast::<HtmlInputElement>().map(|field| field.value_as_number() as u64) else { return };
-            match lab.send(ClusterCommand::Act(Action::TellConsumer {
-                consumer,
-                command: ConsumerCommand::Processing { ms },
-            })) {
-                Ok(()) => choose.dispatch(UiAction::Dialog(None)),
-                Err(error) => lab.notify_error(error),
-            }
-        })
-    };
+    let onsubmit = on_submit(&field, move |field| {
+        // The browser has already checked that the value is a whole number within the limits.
+        let Some(ms) = field.cast::<HtmlInputElement>().map(|field| field.value_as_number() as u64) else { return };
+        let action = Action::TellConsumer { consumer, command: ConsumerCommand::Processing { ms } };
+        match lab.send(ClusterCommand::Act(action)) {
+            Ok(()) => choose.dispatch(UiAction::Dialog(None)),
+            Err(error) => lab.notify_error(error),
+        }
+    });
     html! {
         <form class="sb-form" {onsubmit}>
             <p>{ format!("Consumer {} spends {} ms on each record. ", current.name, current.processing_ms) }

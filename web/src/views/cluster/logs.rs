@@ -1,7 +1,5 @@
 //! The rows of records: the replicas of the open partition, the logs of a scene's partitions, and what clients have read.
 
-use crate::views::drawing::Handle;
-use crate::views::drawing::PictureView;
 use std::rc::Rc;
 
 use lab_common::{
@@ -19,7 +17,11 @@ use lab_lessons::{
         },
     },
 };
-use lab_picture::{activity::Mark, place::Place, replica, replica::ReplicaStanding};
+use lab_picture::{
+    activity::Mark,
+    place::Place,
+    replica::{self, ReplicaStanding},
+};
 use lab_runtime::{
     trace::EventKind,
     view::{ConsumerView, DeliveryState, Headline, RecordView, ReplicaView},
@@ -27,9 +29,13 @@ use lab_runtime::{
 use yew::prelude::*;
 
 use super::{MapContext, Section, nodes::buttons, reassign::MoveButton};
-use crate::state::{
-    model::{self, RecordId, group::Group, share::Delivery},
-    ui::{Selection, UiAction},
+use crate::{
+    state::{
+        context::chooses,
+        model::{self, RecordId, group::Group, share::Delivery},
+        ui::{Selection, UiAction},
+    },
+    views::drawing::{Handle, PictureView},
 };
 
 /// The most logs that a scene draws.
@@ -374,8 +380,7 @@ impl MapContext<'_> {
         let tells = model::record::description(self.view, &id, record);
         let is_picked = self.marked.picked.as_ref() == Some(&id);
 
-        let choose = self.choose.clone();
-        let onclick = move |_| choose.dispatch(UiAction::Select(Selection::Record(id.clone())));
+        let onclick = chooses(&self.choose, UiAction::Select(Selection::Record(id)));
         html! { <button tabindex={if is_last { "0" } else { "-1" }} aria-label={name} aria-pressed={is_picked.to_string()} data-tells={tells} {onclick} /> }
     }
 

@@ -35,11 +35,11 @@ mod system;
 mod topics;
 mod wiring;
 
-use lab_drawing::style::NARROW_PX;
 use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_diagnosis::Subject;
+use lab_drawing::style::NARROW_PX;
 use lab_lessons::format::{
     model::Lesson,
     scene::{Part, Scene},
@@ -72,7 +72,7 @@ use self::{
 use crate::{
     base::hooks::use_size,
     state::{
-        context::{Marked, use_choose, use_lab, use_marked},
+        context::{Marked, chooses, use_choose, use_lab, use_marked},
         lab::{Callout, Lab, Narration, Snapshot},
         model::{self, group::Group},
         ui::{Measure, Ui, UiAction, UiDispatcher},
@@ -328,8 +328,7 @@ impl MapContext<'_> {
         }
         let text = format!("+{}", model::count(items.len() - most, noun));
         items.truncate(most);
-        let choose = self.choose.clone();
-        html! { <button class="dr-chip cl-more" onclick={move |_| choose.dispatch(UiAction::Unfold(true))}>{ text }</button> }
+        html! { <button class="dr-chip cl-more" onclick={chooses(&self.choose, UiAction::Unfold(true))}>{ text }</button> }
     }
 
     fn section(&self, section: &Section) -> Html {
@@ -371,8 +370,7 @@ impl MapContext<'_> {
         if !self.props.can_produce {
             return content;
         }
-        let choose = self.choose.clone();
-        html! { <button class="mp-charted" title={format!("Open the chart of {name}")} onclick={move |_| choose.dispatch(UiAction::Chart(measure.clone()))}>{ content }</button> }
+        html! { <button class="mp-charted" title={format!("Open the chart of {name}")} onclick={chooses(&self.choose, UiAction::Chart(measure))}>{ content }</button> }
     }
 
     /// Returns the partition that is open, if it exists.

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use super::MapContext;
 use crate::state::{
-    context::use_choose,
+    context::{chooses, use_choose},
     model::{self, count},
     ui::{Selection, UiAction},
 };
@@ -62,22 +62,19 @@ impl MapContext<'_> {
             html! { <Topic key={name.clone()} open={(name == open.topic).then_some(open.partition)} name={name.clone()} {cells} {more} /> }
         };
         let more = all.len() - shown.len();
-        let choose = self.choose.clone();
         html! {
             <div class="cl-list">
                 <>{ for shown.iter().map(topic) }</>
                 if all.is_empty() { <span class="dr-nothing">{ "No topics yet" }</span> }
                 if more > 0 {
-                    <button class="dr-chip" onclick={move |_| choose.dispatch(UiAction::Unfold(true))}>{ format!("+{}", count(more, "topic")) }</button>
+                    <button class="dr-chip" onclick={chooses(&self.choose, UiAction::Unfold(true))}>{ format!("+{}", count(more, "topic")) }</button>
                 }
             </div>
         }
     }
 
     pub(super) fn on_open(&self, partition: &TopicPartition) -> Callback<MouseEvent> {
-        let choose = self.choose.clone();
-        let partition = partition.clone();
-        Callback::from(move |_| choose.dispatch(UiAction::Open(Selection::Partition(partition.clone()))))
+        chooses(&self.choose, UiAction::Open(Selection::Partition(partition.clone())))
     }
 }
 
@@ -106,8 +103,7 @@ fn Topic(TopicProps { name, cells, open, more }: &TopicProps) -> Html {
         let tabindex =
             if open.filter(|open| (*open as usize) < cells.len()).unwrap_or(0) == *number { "0" } else { "-1" };
         let part = format!("partition:{partition}");
-        let choose = choose.clone();
-        let onclick = move |_| choose.dispatch(UiAction::Open(Selection::Partition(partition.clone())));
+        let onclick = chooses(&choose, UiAction::Open(Selection::Partition(partition)));
         html! { <button key={*number} {class} aria-label={label.clone()} title={label} aria-pressed={is_open.to_string()} {tabindex} data-part={part} {onclick}>{ number }</button> }
     };
     html! {

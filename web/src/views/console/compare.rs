@@ -4,12 +4,14 @@ use std::rc::Rc;
 
 use lab_common::text::tenths;
 use lab_runtime::{machine::Time, trace::Event as Happened};
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use super::vary::Vary;
 use crate::{
-    base::pace,
+    base::{
+        handlers::{field_value, handler},
+        pace,
+    },
     state::{
         backend::{Branch, MEASURES, Side},
         context::use_lab,
@@ -30,11 +32,9 @@ pub(crate) fn Compare(props: &CompareProps) -> Html {
     let (left, right) = first_pair(branches);
     let (left, right) = (use_state(|| left), use_state(|| right));
     let heads: Vec<_> = branches.iter().map(|branch| branch.head.0 / 1_000_000).collect();
-    let found = {
-        let (lab, pair) = (lab.clone(), (*left, *right));
-        // Playback moves the head continuously; recomputing once per simulated second is enough.
-        use_memo((pair, heads), move |((left, right), _)| lab.cluster(|cluster| cluster.compare(*left, *right)))
-    };
+    // Playback moves the head continuously; recomputing once per simulated second is enough.
+    let found =
+        use_memo((*left, *right, heads), |(left, right, _)| lab.cluster(|cluster| cluster.compare(*left, *right)));
     if branches.len() < 2 {
         return html! {
             <div class="compare">
@@ -44,9 +44,8 @@ pub(crate) fn Compare(props: &CompareProps) -> Html {
         };
     }
     let pick = |chosen: &UseStateHandle<usize>, label: &'static str| {
-        let state = chosen.clone();
-        let onchange = Callback::from(move |event: Event| {
-            if let Ok(branch) = event.target_unchecked_into::<HtmlSelectElement>().value().parse() {
+        let onchange = handler(chosen, |state, event: Event| {
+            if let Ok(branch) = field_value(&event).parse() {
                 state.set(branch);
             }
         });

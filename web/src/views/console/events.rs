@@ -3,11 +3,13 @@
 use std::rc::Rc;
 
 use lab_runtime::trace::Event;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::{
-    base::pace,
+    base::{
+        handlers::{field_value, handler},
+        pace,
+    },
     state::{
         backend::Ability,
         context::{use_choose, use_lab},
@@ -27,13 +29,7 @@ pub(crate) struct EventListProps {
 pub(crate) fn EventList(props: &EventListProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let query = use_state(String::new);
-    let oninput = {
-        let query = query.clone();
-        Callback::from(move |event: InputEvent| {
-            let input = event.target_dyn_into::<HtmlInputElement>();
-            query.set(input.map(|input| input.value().trim().to_lowercase()).unwrap_or_default());
-        })
-    };
+    let oninput = handler(&query, |query, event: InputEvent| query.set(field_value(&event).trim().to_lowercase()));
     let view = props.snapshot.view.as_ref();
     let is_selected = |event: &&Event| query.is_empty() || event.text(view).to_lowercase().contains(&**query);
     let (events, all) = lab.history(|history| {

@@ -12,14 +12,15 @@ use compare::Compare;
 use events::EventList;
 use lab_common::id::TopicPartition;
 use terminal::Terminal;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
-    base::icon::{Hotkey, Icon},
+    base::{
+        dom,
+        icon::{Hotkey, Icon},
+    },
     state::{
-        context::{use_choose, use_lab},
+        context::{chooses, use_choose, use_lab},
         lab::Snapshot,
         settings::Theme,
         ui::{Dock, Measure, UiAction},
@@ -42,17 +43,14 @@ pub(crate) fn DockBar(props: &DockProps) -> Html {
     let (choose, lab) = (use_choose(), use_lab());
     // Focus the setting field, or typing a setting would trigger keyboard shortcuts.
     use_effect_with(props.dock, |dock| {
-        let field =
-            if *dock == Some(Dock::Compare) { gloo::utils::document().get_element_by_id("setting") } else { None };
-        if let Some(field) = field.and_then(|field| field.dyn_into::<HtmlElement>().ok()) {
-            let _ = field.focus();
+        if *dock == Some(Dock::Compare) {
+            dom::focus("#setting");
         }
     });
     let button = |dock: Dock, label: Html| {
         let open = props.dock == Some(dock);
-        let choose = choose.clone();
-        let onclick = Callback::from(move |_| choose.dispatch(UiAction::Dock(if open { None } else { Some(dock) })));
-        html! { <button {onclick} aria-expanded={if open { "true" } else { "false" }}>{ label }</button> }
+        let onclick = chooses(&choose, UiAction::Dock(if open { None } else { Some(dock) }));
+        html! { <button {onclick} aria-expanded={open.to_string()}>{ label }</button> }
     };
     let last = lab.history(|history| {
         let last = history.until(props.snapshot.now).iter().rev().find(|e| e.kind.is_action());

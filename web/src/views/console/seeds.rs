@@ -4,12 +4,15 @@ use std::rc::Rc;
 
 use lab_common::sorted::SortedMap;
 use lab_controller::panels::seeds::{most_changed, summary};
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::state::{
-    backend::{Job, MEASURES, Measure, RunningWorker, SeedResult, Session, Task},
-    context::use_lab,
+use crate::{
+    base::handlers::{field_value, handler},
+    state::{
+        backend::{Job, MEASURES, Measure, RunningWorker, SeedResult, Session, Task},
+        context::use_lab,
+        saved::run,
+    },
 };
 
 pub(crate) const SEEDS: u64 = 50;
@@ -61,9 +64,9 @@ pub(crate) fn Seeds(props: &SeedsProps) -> Html {
     let lab = use_lab();
     let runs = use_reducer(Runs::default);
     let chosen = use_state(|| None::<usize>);
-    {
-        let runs = runs.dispatcher();
-        use_effect_with((props.setting.clone(), props.session.clone()), move |(setting, session)| {
+    use_effect_with(
+        (props.setting.clone(), props.session.clone(), runs.dispatcher()),
+        move |(setting, session, runs)| {
             runs.dispatch(RunsUpdate::Begin);
             let first = lab.snapshot().seed.unwrap_or(0);
             let seeds = (0..SEEDS).map(|i| first.wrapping_add(i)).collect();
@@ -75,18 +78,13 @@ pub(crate) fn Seeds(props: &SeedsProps) -> Html {
                 runs.dispatch(RunsUpdate::Ended(Err(why.clone())));
             }
             move || drop(working)
-        });
-    }
+        },
+    );
     if let Some(why) = &runs.error {
         return html! { <p class="warn" role="alert">{ why }</p> };
     }
     let which = chosen.unwrap_or_else(|| most_changed(&runs.ended));
-    let onchange = {
-        let chosen = chosen.clone();
-        Callback::from(move |event: Event| {
-            chosen.set(event.target_unchecked_into::<HtmlSelectElement>().value().parse().ok());
-        })
-    };
+    let onchange = handler(&chosen, |chosen, event: Event| chosen.set(field_value(&event).parse().ok()));
     let done = runs.ended.len() as u64;
     html! {
         <section class="seeds" aria-label="Results across seeds">
@@ -125,10 +123,7 @@ fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
             *before += 1;
             let says = format!("seed {seed}: {value}");
             let href = address(props, *seed, side);
-            let onclick = {
-                let href = href.clone();
-                move |_| crate::state::saved::run::mark_own(href.trim_start_matches('#'))
-            };
+            let onclick = handler(&href, |href, _| run::mark_own(href.trim_start_matches('#')));
             html! {
                 <a key={*seed} {href} {onclick} title={says.clone()} aria-label={says} style={format!("left:{x}px;bottom:{y}px")}></a>
             }

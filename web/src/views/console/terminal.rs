@@ -4,16 +4,19 @@ use std::{cell::RefCell, rc::Rc};
 
 use lab_client::tool::{END_OF_INPUT, INTERRUPT, block};
 use lab_common::text::count;
+use lab_controller::panels::completion::complete;
 use web_sys::{Element, HtmlTextAreaElement};
 use yew::prelude::*;
 
-use crate::state::{
-    context::{use_choose, use_lab},
-    lab::{ConsoleCommand, ConsoleView, Lab},
-    model::screen::Line,
-    ui::UiAction,
+use crate::{
+    base::handlers::on_submit,
+    state::{
+        context::{sends, use_choose, use_lab},
+        lab::{ConsoleCommand, ConsoleView, Lab},
+        model::screen::Line,
+        ui::UiAction,
+    },
 };
-use lab_controller::panels::completion::complete;
 
 const GREETING: &str = "Kafka's command-line tools work here: paste a tutorial's commands, try kafka-topics --describe, or type kafka- and press Tab. Type help for the lab's own commands, such as kill 1 and cut 1 2.";
 
@@ -48,16 +51,11 @@ pub(crate) fn Terminal(TerminalProps { console }: &TerminalProps) -> Html {
         subject.iter().for_each(|(_, subject)| choose.dispatch(UiAction::Follow(Some(subject.clone()))));
     });
 
-    let onsubmit = {
-        let (lab, input, ago) = (lab.clone(), input.clone(), ago.clone());
-        Callback::from(move |event: SubmitEvent| {
-            event.prevent_default();
-            input.cast::<HtmlTextAreaElement>().iter().for_each(|input| submit(&lab, input, &ago));
-        })
-    };
+    let onsubmit = on_submit(&(lab.clone(), input.clone(), ago.clone()), |(lab, input, ago)| {
+        input.cast::<HtmlTextAreaElement>().iter().for_each(|input| submit(lab, input, ago));
+    });
     let oninput = |event: InputEvent| event.target_dyn_into::<HtmlTextAreaElement>().iter().for_each(fit);
     let onkeydown = keys(&lab, console, &ago);
-    let interrupt = lab.clone();
 
     html! {
         <div class="console">
@@ -68,13 +66,13 @@ pub(crate) fn Terminal(TerminalProps { console }: &TerminalProps) -> Html {
             if console.waiting > 0 {
                 <p class="waiting">
                     <span>{ count(console.waiting, "more command") }{ if console.runs { " will run when this one ends. Interrupt ends it now." } else { " to run" } }</span>
-                    <button type="button" class="btn low" onclick={move |_| lab.send(ConsoleCommand::CancelBlock)}>{ "Cancel the rest" }</button>
+                    <button type="button" class="btn low" onclick={sends(&lab, ConsoleCommand::CancelBlock)}>{ "Cancel the rest" }</button>
                 </p>
             }
             <form {onsubmit}>
                 <span class="mono" aria-hidden="true">{ ">" }</span>
                 <textarea class="field" rows="1" wrap="off" ref={input} {onkeydown} {oninput} aria-label="Command" placeholder={console.hint} autocomplete="off" autocapitalize="off" spellcheck="false" enterkeyhint="go" />
-                if console.runs { <button type="button" class="btn low" onclick={move |_| interrupt.send(ConsoleCommand::SendToTool(INTERRUPT.into()))} title="Ctrl+C">{ "Interrupt" }</button> }
+                if console.runs { <button type="button" class="btn low" onclick={sends(&lab, ConsoleCommand::SendToTool(INTERRUPT.into()))} title="Ctrl+C">{ "Interrupt" }</button> }
                 <button class="btn low">{ if console.runs { "Send" } else { "Run" } }</button>
             </form>
         </div>

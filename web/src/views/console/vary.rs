@@ -4,10 +4,13 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::seeds::{SEEDS, Seeds};
-use crate::state::{
-    backend::{Backend, settings},
-    context::use_lab,
-    lab::ClusterCommand,
+use crate::{
+    base::handlers::on_submit,
+    state::{
+        backend::{Backend, settings},
+        context::use_lab,
+        lab::ClusterCommand,
+    },
 };
 
 /// The example settings that appear as buttons in the form for rerunning the simulation with one setting changed. Each
@@ -41,15 +44,9 @@ pub(crate) fn Vary() -> Html {
             Err(why) => error.set(Some(why)),
         })
     };
-    let onsubmit = {
-        let (run, input) = (run.clone(), input.clone());
-        Callback::from(move |event: SubmitEvent| {
-            event.prevent_default();
-            if let Some(input) = input.cast::<HtmlInputElement>() {
-                run.emit(input.value());
-            }
-        })
-    };
+    let onsubmit = on_submit(&(run.clone(), input.clone()), |(run, input)| {
+        input.cast::<HtmlInputElement>().inspect(|input| run.emit(input.value()));
+    });
     let on_many = {
         let (input, many, error) = (input.clone(), many.clone(), error.clone());
         Callback::from(move |_: MouseEvent| {
@@ -64,8 +61,7 @@ pub(crate) fn Vary() -> Html {
         })
     };
     let example = |setting: &'static str| {
-        let run = run.clone();
-        let onclick = Callback::from(move |_: MouseEvent| run.emit(setting.into()));
+        let onclick = run.reform(move |_| setting.into());
         html! { <button key={setting} type="button" class="btn low mono" {onclick}>{ setting }</button> }
     };
     html! {

@@ -12,12 +12,13 @@ use lab_drawing::{
 use lab_lessons::format::scene::Part;
 use lab_picture::rows::Note;
 use lab_runtime::{machine::Time, view::ClusterView};
+use web_sys::Element;
 use yew::prelude::*;
 
 use super::{Handle, Painter, callouts};
 use crate::{
-    base::hooks::use_size,
-    views::{motion::map::select, widgets::parts::who},
+    base::{dom::select, hooks::use_size},
+    views::widgets::parts::who,
 };
 
 /// The time in which the parts glide to the next step's places and the wires appear, with a margin.
@@ -127,7 +128,8 @@ fn use_marks(sheet: &NodeRef, notes: Vec<Note>) {
     use_effect(move || {
         let mut marked = Vec::new();
         for note in &notes {
-            let mut parts = sheet.cast().into_iter().flat_map(|sheet| select(&sheet, ".sc-scene [data-part]"));
+            let mut parts =
+                sheet.cast().into_iter().flat_map(|sheet| select::<Element>(&sheet, ".sc-scene [data-part]"));
             let Some(part) = parts.find(|part| part.get_attribute("data-part") == note.item) else { continue };
             let _ = part.set_attribute("data-note", &note.number.map(|number| number.to_string()).unwrap_or_default());
             let _ = part.set_attribute("data-tone", tone_class(note.tone).unwrap_or_default());

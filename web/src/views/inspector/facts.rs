@@ -1,28 +1,21 @@
 //! Key facts about the selection, in two columns above the tabs.
 
-use std::rc::Rc;
-
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::ClusterView;
 use yew::prelude::*;
 
 use super::record;
-use crate::state::{model, ui::Selection};
+use crate::state::{
+    model,
+    ui::{Selection, Ui},
+};
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct FactsProps {
-    pub view: Rc<ClusterView>,
-    pub selection: Selection,
-    pub partition: TopicPartition,
-}
-
-#[component]
-pub(crate) fn Facts(props: &FactsProps) -> Html {
-    let facts = match &props.selection {
-        Selection::Node(id) => of_node(&props.view, *id),
-        Selection::Partition(partition) => of_partition(&props.view, partition),
-        Selection::Event(_) => of_partition(&props.view, &props.partition),
-        Selection::Record(id) => record::facts(&props.view, id),
+pub(super) fn list(view: &ClusterView, ui: &Ui) -> Html {
+    let facts = match &ui.selection {
+        Selection::Node(id) => of_node(view, *id),
+        Selection::Partition(partition) => of_partition(view, partition),
+        Selection::Event(_) => of_partition(view, &ui.partition),
+        Selection::Record(id) => record::facts(view, id),
     };
     html! { <dl class="facts">{ for facts.into_iter().map(|(name, value)| html! { <div key={name}><dt>{ name }</dt><dd>{ value }</dd></div> }) }</dl> }
 }

@@ -12,12 +12,8 @@ mod wire;
 
 use std::rc::Rc;
 
-use bench::Bench;
-use facts::Facts;
 use lab_common::text::capitalize;
 use lab_runtime::trace::Names;
-use record::Journey;
-use state::State;
 use why::Why;
 pub(crate) use wire::Room as WireRoom;
 use wire::Wire;
@@ -26,7 +22,7 @@ use yew::prelude::*;
 use crate::{
     base::icon::Hotkey,
     state::{
-        context::{use_choose, use_lab},
+        context::{chooses, use_choose, use_lab},
         lab::Snapshot,
         ui::{Selection, Tab, Ui, UiAction},
     },
@@ -57,17 +53,17 @@ pub(crate) fn Inspector(props: &InspectorProps) -> Html {
     html! {
         <aside class="inspector" aria-label="Inspector">
             <header><h2>{ title }</h2></header>
-            <Facts view={snapshot.view.clone()} selection={ui.selection.clone()} partition={ui.partition.clone()} />
+            { facts::list(&snapshot.view, ui) }
             <Tabs tab={ui.tab} />
             <div class="scroll" role="tabpanel" id="inspected" tabindex="0">
                 { match ui.tab {
-                    Tab::State if let Selection::Record(record) = &ui.selection => html! { <Journey snapshot={snapshot.clone()} record={record.clone()} /> },
+                    Tab::State if let Selection::Record(record) = &ui.selection => record::journey(&lab, snapshot, record),
                     Tab::State => html! {
                         <>
                             if let Some(settings) = &snapshot.view.security { { security::sections(&lab, snapshot, settings) } }
-                        <State view={snapshot.view.clone()} selection={ui.selection.clone()} partition={ui.partition.clone()} />
+                            { state::sections(&snapshot.view, ui) }
                             if snapshot.course.is_none() && snapshot.interview.is_none() && snapshot.no_faults.is_none() {
-                                <Bench view={snapshot.view.clone()} selection={ui.selection.clone()} />
+                                { bench::controls(&lab, &snapshot.view, &ui.selection) }
                             }
                             if let Selection::Partition(partition) = &ui.selection {
                                 <Spark snapshot={snapshot.clone()} partition={partition.clone()} theme={ui.settings.theme} />
@@ -92,25 +88,14 @@ pub(crate) struct TabsProps {
 #[component]
 pub(crate) fn Tabs(props: &TabsProps) -> Html {
     let choose = use_choose();
-    let select = |tab: Tab| {
-        let choose = choose.clone();
-        Callback::from(move |_| choose.dispatch(UiAction::Tab(tab)))
-    };
-    let onfocus = |tab: Tab| {
-        let (choose, now) = (choose.clone(), props.tab);
-        Callback::from(move |_: FocusEvent| {
-            if tab != now {
-                choose.dispatch(UiAction::Tab(tab));
-            }
-        })
-    };
+    let select = |tab: Tab| chooses(&choose, UiAction::Tab(tab));
     html! {
         <div class="tabs" role="tablist" aria-label="Inspector" data-roving="horizontal">
             { for TABS.iter().map(|(tab, name)| {
                 let on = *tab == props.tab;
                 html! {
-                    <button key={*name} role="tab" aria-selected={if on { "true" } else { "false" }} tabindex={if on { "0" } else { "-1" }}
-                        aria-controls="inspected" onclick={select(*tab)} onfocus={onfocus(*tab)}>{ *name }
+                    <button key={*name} role="tab" aria-selected={on.to_string()} tabindex={if on { "0" } else { "-1" }}
+                        aria-controls="inspected" onclick={select(*tab)} onfocus={(!on).then(|| chooses(&choose, UiAction::Tab(*tab)))}>{ *name }
                         if *tab == Tab::Why { <Hotkey name="W" /> }</button>
                 }
             }) }

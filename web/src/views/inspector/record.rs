@@ -1,28 +1,16 @@
 //! Inspection of one record: its contents, the replicas that have it, and its recorded lifecycle.
 
-use std::rc::Rc;
-
 use lab_common::id::NodeId;
 use lab_runtime::view::ClusterView;
 use yew::prelude::*;
 
 use super::why::Clause;
 use crate::state::{
-    context::use_lab,
-    lab::Snapshot,
+    lab::{Lab, Snapshot},
     model::{self, RecordId, record},
 };
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct JourneyProps {
-    pub snapshot: Rc<Snapshot>,
-    pub record: RecordId,
-}
-
-#[component]
-pub(crate) fn Journey(props: &JourneyProps) -> Html {
-    let lab = use_lab();
-    let (snapshot, id) = (&props.snapshot, &props.record);
+pub(super) fn journey(lab: &Lab, snapshot: &Snapshot, id: &RecordId) -> Html {
     let stages = lab.history(|history| model::lifecycle(id, history.all(), |event| lab.event(event)));
     html! {
         <>

@@ -1,8 +1,6 @@
 //! The State tab: the selection's replicas in order of preference, epochs, delayed requests and settings.
 
-use std::rc::Rc;
-
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::NodeId;
 use lab_runtime::{
     trace::MetadataKind,
     view::{BrokerView, ClusterView, Headline, ProcessState, ReplicaView, TransactionView},
@@ -10,22 +8,16 @@ use lab_runtime::{
 use yew::prelude::*;
 
 use super::storage;
-use crate::state::{model, ui::Selection};
+use crate::state::{
+    model,
+    ui::{Selection, Ui},
+};
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct StateProps {
-    pub view: Rc<ClusterView>,
-    pub selection: Selection,
-    pub partition: TopicPartition,
-}
-
-#[component]
-pub(crate) fn State(props: &StateProps) -> Html {
-    let view = &props.view;
-    match &props.selection {
+pub(super) fn sections(view: &ClusterView, ui: &Ui) -> Html {
+    match &ui.selection {
         Selection::Node(id) => of_node(view, *id),
         Selection::Partition(_) | Selection::Event(_) | Selection::Record(_) => {
-            let found = model::headlines(view).into_iter().find(|h| h.partition.name == props.partition);
+            let found = model::headlines(view).into_iter().find(|h| h.partition.name == ui.partition);
             found.map_or_else(Html::default, |headline| of_partition(view, &headline))
         }
     }

@@ -8,6 +8,7 @@ use lab_runtime::view::{
 use yew::prelude::*;
 
 use crate::state::{
+    context::sends,
     lab::{Lab, SandboxCommand},
     model::{self, directories, tiered},
 };
@@ -102,8 +103,7 @@ fn buttons(lab: &Lab, title: &'static str, actions: Vec<(Action, String)>) -> Ht
         return Html::default();
     }
     let button = |(action, label): (Action, String)| {
-        let lab = lab.clone();
-        html! { <button class="btn low" onclick={move |_| lab.send(SandboxCommand::ActAndPlay(action.clone()))}>{ label }</button> }
+        html! { <button class="btn low" onclick={sends(lab, SandboxCommand::ActAndPlay(action))}>{ label }</button> }
     };
     html! { <section class="block" role="group" aria-label={title}><h3>{ title }</h3><p class="bench">{ for actions.into_iter().map(button) }</p></section> }
 }

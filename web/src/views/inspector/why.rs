@@ -12,7 +12,7 @@ use yew::prelude::*;
 
 use super::{setter::setting_changes, state::high_watermark_conditions};
 use crate::{
-    base::pace,
+    base::{handlers::toggles, pace},
     state::{
         backend::Ability,
         context::{use_choose, use_lab},
@@ -56,10 +56,7 @@ pub(crate) fn Why(props: &WhyProps) -> Html {
     listed.dedup_by(|a, b| [a, b].iter().all(|e| matches!(e.kind, EventKind::MetadataHighWatermark { .. })));
     let short = !*whole && (listed.len() > CLAUSES || listed.len() < chain.len());
     let shown: Vec<&Event> = if *whole { chain.iter().collect() } else { shorten(&listed) };
-    let toggle = {
-        let whole = whole.clone();
-        Callback::from(move |_| whole.set(!*whole))
-    };
+    let toggle = toggles(&whole);
     let headline = match &props.selection {
         Selection::Partition(partition) => {
             model::headlines(&props.snapshot.view).into_iter().find(|h| &h.partition.name == partition)

@@ -18,7 +18,11 @@ use web_sys::{Element, MutationObserver, MutationObserverInit, MutationRecord};
 use yew::prelude::*;
 
 use super::{Layer, use_moving_frame};
-use crate::{base::hooks::use_size, state::ui::UiDispatcher, views::drawing::wires::Press};
+use crate::{
+    base::{dom::select, hooks::use_size},
+    state::ui::UiDispatcher,
+    views::drawing::wires::Press,
+};
 
 /// Selects the elements whose changes do not affect the layout, and so need no new measurement.
 const UNPLACED: &str = ".mo-ring, .mp-badges, .mp-number, .hide";
@@ -127,7 +131,7 @@ fn observe_siblings(overlay: &Element, observer: &MutationObserver) {
 
     options.set_subtree(true);
     options.set_character_data(true);
-    for sibling in select(&parent, ":scope > :not(.mo-layer)") {
+    for sibling in select::<Element>(&parent, ":scope > :not(.mo-layer)") {
         let _ = observer.observe_with_options(&sibling, &options);
     }
 }
@@ -136,7 +140,7 @@ fn measure_places(layer: &Element) -> Places {
     let Some(parent) = layer.parent_element() else { return Places::default() };
     let measure = ruler(layer);
     let mut named = Vec::new();
-    for element in select(&parent, "[data-place]") {
+    for element in select::<Element>(&parent, "[data-place]") {
         let inner = |selector: &str| element.query_selector(selector).ok().flatten().map(|inner| measure(&inner));
         let slot = inner(".dr-slot, .mp-slot");
         let mut found = MapBox::new(measure(&element), slot);
@@ -164,9 +168,4 @@ pub(crate) fn ruler(overlay: &Element) -> impl Fn(&Element) -> Rect + use<> {
         let [top, bottom] = [bounds.top(), bounds.bottom()].map(|y| ((y - origin.top()) * scale).round());
         rect(left, top, right - left, bottom - top)
     }
-}
-
-pub(crate) fn select(root: &Element, selector: &str) -> Vec<Element> {
-    let Ok(all) = root.query_selector_all(selector) else { return Vec::new() };
-    (0..all.length()).filter_map(|index| all.item(index)?.dyn_into().ok()).collect()
 }

@@ -5,7 +5,7 @@ use lab_runtime::machine::Time;
 use yew::prelude::*;
 
 use super::choices::reason;
-use crate::base::pace;
+use crate::base::{handlers::sets, pace};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct CauseProps {
@@ -20,10 +20,7 @@ pub(super) fn Cause(props: &CauseProps) -> Html {
     let Question { stem, options, .. } = &props.question;
     let right = chosen.map(|i| options[i].right);
     let option = |(i, option): (usize, &lab_lessons::questions::quiz::AnswerOption)| {
-        let onchange = {
-            let chosen = chosen.clone();
-            Callback::from(move |_: Event| chosen.set(Some(i)))
-        };
+        let onchange = sets(&chosen, Some(i));
         let is_mine = *chosen == Some(i);
         let class = match (right.is_some(), option.right, is_mine) {
             (true, true, _) => "option happened",

@@ -5,9 +5,9 @@ use yew::prelude::*;
 
 use super::{AnswerProps, Layout};
 use crate::{
-    base::icon::Glyph,
+    base::{handlers::handler, icon::Glyph},
     state::{
-        context::use_lab,
+        context::{sends, use_lab},
         lab::{Phase, QuestionCommand},
     },
     views::widgets::markdown::formatted,
@@ -25,16 +25,14 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     let several = question.kind.takes_several();
     let is_compact = layout.is_compact();
     let options = question.options.iter().enumerate().map(|(i, option)| {
-        let lab = lab.clone();
-        let lock = lab.clone();
         let chosen = active.draft.chosen.contains(&i);
         // The input is rendered from the state, so that the two always agree.
-        let onchange = Callback::from(move |_: Event| lab.send(QuestionCommand::Choose { option: i, is_multiple: several }));
+        let onchange = sends(&lab, QuestionCommand::Choose { option: i, is_multiple: several });
         // The right arrow leads on everywhere else, so on a chosen option it must not choose the next one.
-        let onkeydown = Callback::from(move |event: KeyboardEvent| {
+        let onkeydown = handler(&lab, move |lab, event: KeyboardEvent| {
             if event.key() == "ArrowRight" && chosen && !several {
                 event.prevent_default();
-                lock.send(QuestionCommand::LockIn);
+                lab.send(QuestionCommand::LockIn);
             }
         });
         let (class, compact_class, remark) = match (active.phase, option.right, chosen) {

@@ -16,7 +16,7 @@ use crate::{
     base::icon::Glyph,
     state::{
         backend::action_label,
-        context::use_lab,
+        context::{sends, use_lab},
         lab::{
             ActiveQuestion, Lab, Phase, QuestionCommand, QuizCommand, QuizStage, QuizView, SandboxCommand, Snapshot,
         },
@@ -104,7 +104,7 @@ pub(crate) fn ClusterQuiz(ClusterQuizProps { snapshot, quiz, whole, shows_whole 
         _ => Stage::Whole,
     };
     let can_replay = quiz.is_copy && phase == Some(Phase::Judged);
-    let onreplay = can_replay.then(|| Callback::from(move |_| lab.send(QuizCommand::WatchAgain)));
+    let onreplay = can_replay.then(|| sends(&lab, QuizCommand::WatchAgain));
 
     html! {
         <QuestionScreen snapshot={snapshot.clone()} {header} {stage} whole={whole.clone()} shows_whole={*shows_whole} {onreplay}>
@@ -128,8 +128,7 @@ fn end(lab: &Lab) {
 fn controls(lab: &Lab, view: &ClusterView, quiz: &QuizView, active: &ActiveQuestion) -> Html {
     match (active.phase, quiz.action.clone()) {
         (Phase::Open, _) if !quiz.is_review => {
-            let lab = lab.clone();
-            html! { <button type="button" class="ui-quiet" onclick={move |_| lab.send(QuizCommand::PoseQuestion)}>{ "Another question" }</button> }
+            html! { <button type="button" class="ui-quiet" onclick={sends(lab, QuizCommand::PoseQuestion)}>{ "Another question" }</button> }
         }
         (Phase::Open, _) | (Phase::Locked, None) => Html::default(),
         (Phase::Locked, Some(action)) => {

@@ -24,12 +24,14 @@ pub(crate) use offered::Questions;
 pub(crate) use panel::{QuestionPanel, button};
 pub(crate) use screen::{QuestionScreen, Stage};
 pub(crate) use verdict::step_status;
-use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use crate::{
-    base::icon::Glyph,
+    base::{
+        dom,
+        handlers::{handler, on_submit},
+        icon::Glyph,
+    },
     state::{
         context::{use_choose, use_lab},
         lab::{ActiveQuestion, Lab, Phase, QuestionCommand},
@@ -104,10 +106,16 @@ pub(crate) fn QuestionForm(props: &QuestionFormProps) -> Html {
 }
 
 fn lock_in(lab: &Lab) -> Callback<SubmitEvent> {
-    let lab = lab.clone();
-    Callback::from(move |event: SubmitEvent| {
-        event.prevent_default();
-        lab.send(QuestionCommand::LockIn);
+    on_submit(lab, |lab| lab.send(QuestionCommand::LockIn))
+}
+
+/// Returns the handler of a main button. It ignores the second click of a double click, because the first has already
+/// given the button another action.
+pub(crate) fn on_press(lab: &Lab, press: impl Fn(&Lab) + 'static) -> Callback<MouseEvent> {
+    handler(lab, move |lab, event: MouseEvent| {
+        if event.detail() < 2 {
+            press(lab);
+        }
     })
 }
 
@@ -186,26 +194,13 @@ fn use_subject(active: &ActiveQuestion) {
     });
 }
 
-/// Scrolls as little as brings `element` into view.
-pub(crate) fn reveal(element: &Element) {
-    let how = ScrollIntoViewOptions::new();
-    how.set_block(ScrollLogicalPosition::Nearest);
-    element.scroll_into_view_with_scroll_into_view_options(&how);
-}
-
 /// A hook that returns a callback for moving the keyboard focus. The callback takes a CSS selector, and focuses the
 /// matching element after the next render, so the element need not exist yet.
 #[hook]
 fn use_focus_soon() -> Callback<String> {
     let (requested, anew) = (use_mut_ref(|| None::<String>), use_force_update());
     let selector = requested.clone();
-    use_effect(move || {
-        let found =
-            selector.take().and_then(|selector| web_sys::window()?.document()?.query_selector(&selector).ok()?);
-        if let Some(element) = found.and_then(|found| found.dyn_into::<HtmlElement>().ok()) {
-            let _ = element.focus();
-        }
-    });
+    use_effect(move || selector.take().iter().for_each(|selector| dom::focus(selector)));
     Callback::from(move |selector| {
         requested.replace(Some(selector));
         anew.force_update();

@@ -1,10 +1,10 @@
 //! A numeric answer. After it is locked in, the correct value and any matching misconception are explained.
 
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::{AnswerProps, choices::reason};
 use crate::{
+    base::handlers::field_value,
     state::{context::use_lab, lab::QuestionCommand},
     views::widgets::markdown::formatted,
 };
@@ -13,10 +13,7 @@ use crate::{
 pub(super) fn Number(props: &AnswerProps) -> Html {
     let lab = use_lab();
     let AnswerProps { active, question, .. } = props;
-    let oninput = Callback::from(move |event: InputEvent| {
-        let typed = event.target_dyn_into::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default();
-        lab.send(QuestionCommand::Type(typed));
-    });
+    let oninput = move |event: InputEvent| lab.send(QuestionCommand::Type(field_value(&event)));
     let typed = active.draft.typed.trim().parse::<i64>().ok();
     // Explain an incorrect value only if the learner entered it.
     let shown = question.options.iter().filter(|option| option.right || option.number == typed);

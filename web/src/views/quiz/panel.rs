@@ -5,12 +5,14 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-use super::{AnswerProps, Layout, aftermath::aftermath, fields, lock_in, terms, use_subject, verdict};
-use crate::state::{
-    context::use_lab,
-    lab::{ActiveQuestion, Lab},
+use super::{AnswerProps, Layout, aftermath::aftermath, fields, lock_in, on_press, terms, use_subject, verdict};
+use crate::{
+    state::{
+        context::use_lab,
+        lab::{ActiveQuestion, Lab},
+    },
+    views::widgets::markdown::with_terms,
 };
-use crate::views::widgets::markdown::with_terms;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct QuestionPanelProps {
@@ -62,13 +64,7 @@ pub(crate) fn QuestionPanel(props: &QuestionPanelProps) -> Html {
 
 /// Renders a button that ignores the second click of a double click, which was meant for the one that it replaced.
 pub(crate) fn button(lab: &Lab, label: &str, is_primary: bool, press: impl Fn(&Lab) + 'static) -> Html {
-    let lab = lab.clone();
-    let onclick = Callback::from(move |event: MouseEvent| {
-        if event.detail() < 2 {
-            press(&lab);
-        }
-    });
-    plain_button(label, is_primary, onclick)
+    plain_button(label, is_primary, on_press(lab, press))
 }
 
 fn plain_button(label: &str, is_primary: bool, onclick: Callback<MouseEvent>) -> Html {

@@ -1,23 +1,22 @@
 //! A free-text answer, which the learner then compares with a list of key points and misconceptions.
 
-use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use super::{AnswerProps, choices::Choices};
-use crate::state::{context::use_lab, lab::QuestionCommand};
+use crate::{
+    base::handlers::{field_value, handler},
+    state::{
+        context::{sends, use_lab},
+        lab::QuestionCommand,
+    },
+};
 
 #[component]
 pub(super) fn OwnWords(props: &AnswerProps) -> Html {
     let lab = use_lab();
     let draft = &props.active.draft;
-    let oninput = {
-        let lab = lab.clone();
-        Callback::from(move |event: InputEvent| {
-            let typed = event.target_dyn_into::<HtmlTextAreaElement>().map(|area| area.value()).unwrap_or_default();
-            lab.send(QuestionCommand::Type(typed));
-        })
-    };
-    let compare = Callback::from(move |_: MouseEvent| lab.send(QuestionCommand::SubmitText));
+    let oninput = handler(&lab, |lab, event: InputEvent| lab.send(QuestionCommand::Type(field_value(&event))));
+    let compare = sends(&lab, QuestionCommand::SubmitText);
     html! {
         <>
             <label class="words"><span>{ "In your own words" }</span>

@@ -8,7 +8,10 @@ use lab_runtime::{
 use yew::prelude::*;
 
 use super::context::SceneContext;
-use crate::{base::icon::Glyph, state::lab::SandboxCommand};
+use crate::{
+    base::icon::Glyph,
+    state::{context::sends, lab::SandboxCommand},
+};
 
 /// Renders the buttons, such as Kill or Start, that the lesson step allows for `node` in its current `state`. `name`,
 /// such as `broker 1`, is appended to their labels. If there is only one button, the node's whole box is clickable.
@@ -71,7 +74,6 @@ fn button(
     glyph: &'static str,
     text: Option<&'static str>,
 ) -> Html {
-    let lab = cx.lab.clone();
-    let onclick = Callback::from(move |_: MouseEvent| lab.send(SandboxCommand::ActAndPlay(action.clone())));
+    let onclick = sends(cx.lab, SandboxCommand::ActAndPlay(action));
     html! { <button class="sc-act" aria-label={label.clone()} title={label} {onclick}><Glyph name={glyph} />if let Some(text) = text { <span>{ text }</span> }</button> }
 }

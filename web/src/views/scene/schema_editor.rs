@@ -7,11 +7,14 @@ use lab_schema::{
     Conflict, Direction, Level,
     avro::{self, Field, Kind, Schema},
 };
-use web_sys::{HtmlSelectElement, HtmlTextAreaElement};
+use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use super::widgets;
-use crate::base::icon::Glyph;
+use crate::base::{
+    handlers::{edit, field_value},
+    icon::Glyph,
+};
 
 /// The longest text. The verdict is computed on every keystroke.
 const MAX_LENGTH: &str = "20000";
@@ -67,24 +70,16 @@ impl Subject {
 pub(super) fn SchemaEditor() -> Html {
     let subject = use_state(Subject::default);
     let (verdict, next) = (subject.verdict(), subject.versions.len() + 1);
-    let oninput = subject.clone();
-    let oninput = move |event: InputEvent| {
-        let draft = event.target_unchecked_into::<HtmlTextAreaElement>().value();
-        oninput.set(Subject { draft, ..(*oninput).clone() });
-    };
-    let onchange = subject.clone();
-    let onchange = move |event: Event| {
-        let level = event.target_unchecked_into::<HtmlSelectElement>().value().parse().unwrap_or_default();
-        onchange.set(Subject { level, ..(*onchange).clone() });
-    };
+    let oninput = edit(&subject, |subject, event: InputEvent| subject.draft = field_value(&event));
+    let onchange =
+        edit(&subject, |subject, event: Event| subject.level = field_value(&event).parse().unwrap_or_default());
     let register = match &verdict {
         Verdict::Compatible(schema) if next <= MAX_VERSIONS => {
-            let (subject, versions) = (subject.clone(), [&subject.versions[..], std::slice::from_ref(schema)].concat());
-            Some(move |_: MouseEvent| subject.set(Subject { versions: versions.clone(), ..(*subject).clone() }))
+            let versions = [&subject.versions[..], std::slice::from_ref(schema)].concat();
+            Some(edit(&subject, move |subject, _| subject.versions = versions.clone()))
         }
         _ => None,
     };
-    let reset = subject.setter();
     // A browser ignores `selected` once the learner has chosen an option, so a reset must set the value.
     let select = use_node_ref();
     use_effect_with((select.clone(), subject.level), |(select, level)| {
@@ -102,7 +97,7 @@ pub(super) fn SchemaEditor() -> Html {
                 <div class="se-controls">
                     <label><small>{ "Compatibility" }</small><select class="field" ref={select} {onchange}>{ for Level::ALL.map(|it| html! { <option>{ it.name() }</option> }) }</select></label>
                     <button type="button" class="ui-button" aria-disabled={is_disabled} onclick={register}><Glyph name="plus" />{ "Register" }</button>
-                    <button type="button" class="ui-button" onclick={move |_| reset.set(Subject::default())}><Glyph name="replay" />{ "Reset" }</button>
+                    <button type="button" class="ui-button" onclick={edit(&subject, |subject, _| *subject = Subject::default())}><Glyph name="replay" />{ "Reset" }</button>
                 </div>
             </section>
             <section class="sc-card se-verdict" role="status" aria-label="Verdict">{ explain(&verdict, subject.level, next) }</section>

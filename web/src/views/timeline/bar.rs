@@ -3,7 +3,6 @@
 use std::rc::Rc;
 
 use lab_common::text::tenths;
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use crate::{
@@ -13,7 +12,7 @@ use crate::{
     },
     state::{
         backend::EventStep,
-        context::use_lab,
+        context::{sends, use_lab},
         lab::{PlaybackCommand, Snapshot},
     },
     views::motion::pace_label,
@@ -36,18 +35,8 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
     let lab = use_lab();
     let s = &props.snapshot;
     let live = s.no_rewind.is_some();
-    let onchange = {
-        let lab = lab.clone();
-        Callback::from(move |event: Event| {
-            if let Ok(speed) = event.target_unchecked_into::<HtmlSelectElement>().value().parse() {
-                lab.send(PlaybackCommand::SetSpeed(speed));
-            }
-        })
-    };
-    let fork = {
-        let lab = lab.clone();
-        Callback::from(move |_| lab.send(PlaybackCommand::Fork))
-    };
+    let onchange = super::on_speed(&lab);
+    let fork = sends(&lab, PlaybackCommand::Fork);
     let behind = s.head.ms_since(s.now);
     html! {
         <div class="bar">
@@ -82,14 +71,10 @@ pub(crate) struct TransportProps {
 pub(crate) fn TransportButtons(props: &TransportProps) -> Html {
     let lab = use_lab();
     let step = |label: &'static str, icon: &'static str, step: EventStep, key: &'static str| {
-        let lab = lab.clone();
-        let onclick = Callback::from(move |_| lab.send(PlaybackCommand::Step(step)));
+        let onclick = sends(&lab, PlaybackCommand::Step(step));
         html! { <button class="btn quiet icon" aria-label={label} title={format!("{label} ({key})")} {onclick} disabled={props.live}><Icon name={icon} /></button> }
     };
-    let toggle = {
-        let lab = lab.clone();
-        Callback::from(move |_| lab.send(PlaybackCommand::Toggle))
-    };
+    let toggle = sends(&lab, PlaybackCommand::Toggle);
     let (label, icon) = if props.playing { ("Pause", "pause") } else { ("Play", "play") };
     html! {
         <>

@@ -9,7 +9,7 @@ use crate::{
     base::icon::{Hotkey, Icon},
     state::{
         backend::Branch,
-        context::{use_choose, use_lab},
+        context::{chooses, sends, use_choose, use_lab},
         lab::PlaybackCommand,
         ui::{Dock, UiAction},
     },
@@ -34,13 +34,10 @@ pub(crate) fn Branches(props: &BranchesProps) -> Html {
     if branches.len() < 2 {
         return Html::default();
     }
-    let compare = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Dock(Some(Dock::Compare))));
+    let compare = chooses(&choose, UiAction::Dock(Some(Dock::Compare)));
     let height = ROW * branches.len() as f64;
     let rows = branches.iter().enumerate().map(|(i, branch)| {
-        let onclick = {
-            let lab = lab.clone();
-            Callback::from(move |_: MouseEvent| lab.send(PlaybackCommand::SwitchBranch(i)))
-        };
+        let onclick = sends(&lab, PlaybackCommand::SwitchBranch(i));
         let (checked, tabindex) = if branch.current { ("true", "0") } else { ("false", "-1") };
         html! {
             <button key={i} role="radio" aria-checked={checked} {tabindex} {onclick} title={format!("Show {}", branch.name)}>

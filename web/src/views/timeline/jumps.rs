@@ -6,16 +6,19 @@ use yew::prelude::*;
 use super::bar::BarProps;
 use crate::{
     base::icon::Icon,
-    state::{backend::EventStep, context::use_lab, lab::PlaybackCommand},
+    state::{
+        backend::EventStep,
+        context::{sends, use_lab},
+        lab::PlaybackCommand,
+    },
 };
 
 #[component]
 pub(super) fn Jumps(BarProps { snapshot }: &BarProps) -> Html {
     let lab = use_lab();
-    let fork = use_callback(lab.clone(), |_: MouseEvent, lab| lab.send(PlaybackCommand::Fork));
+    let fork = sends(&lab, PlaybackCommand::Fork);
     let jump = |label: &'static str, icon: &'static str, step: EventStep| {
-        let lab = lab.clone();
-        html! { <button class="btn quiet icon" aria-label={label} title={label} onclick={move |_| lab.send(PlaybackCommand::Step(step))}><Icon name={icon} /></button> }
+        html! { <button class="btn quiet icon" aria-label={label} title={label} onclick={sends(&lab, PlaybackCommand::Step(step))}><Icon name={icon} /></button> }
     };
 
     let position = format!("event {} of {}", snapshot.position.0, snapshot.position.1);

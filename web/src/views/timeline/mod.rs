@@ -7,27 +7,31 @@ mod lanes;
 
 use std::rc::Rc;
 
+use bar::{Bar, slider_text};
+use branches::Branches;
 use lab_common::id::TopicPartition;
+use lab_controller::panels::{
+    lanes::Isr,
+    scale::{self, Scale, width},
+};
 use lab_runtime::machine::Time;
-use web_sys::{HtmlElement, HtmlInputElement};
+use lanes::Marks;
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use bar::slider_text;
-use lab_controller::panels::scale::{self, Scale, width};
-
 use crate::{
-    base::{hooks::use_size, pace},
+    base::{
+        handlers::{field_value, handler},
+        hooks::use_size,
+        pace,
+    },
     state::{
         context::use_lab,
-        lab::{PlaybackCommand, Snapshot},
+        lab::{Lab, PlaybackCommand, Snapshot},
         model,
         words::client_names,
     },
 };
-use bar::Bar;
-use branches::Branches;
-use lab_controller::panels::lanes::Isr;
-use lanes::Marks;
 
 /// The x position in pixels at which the timeline's time axis and event rows begin.
 pub(crate) const LEFT: f64 = 104.0;
@@ -91,7 +95,7 @@ pub(crate) fn Slider(props: &SliderProps) -> Html {
     let lab = use_lab();
     let s = &props.snapshot;
     let oninput = Callback::from(move |event: InputEvent| {
-        if let Ok(ms) = event.target_unchecked_into::<HtmlInputElement>().value().parse::<f64>() {
+        if let Ok(ms) = field_value(&event).parse::<f64>() {
             lab.send(PlaybackCommand::Seek(Time::from_ms(ms.max(0.0) as u64)));
         }
     });
@@ -175,4 +179,13 @@ fn Scrub(props: &ScrubProps) -> Html {
         }
     });
     html! { <div ref={area} {onpointerdown} {onpointermove} style="position:absolute;inset:0;cursor:ew-resize;touch-action:none" /> }
+}
+
+/// Returns the handler of a menu of speeds.
+pub(crate) fn on_speed(lab: &Lab) -> Callback<Event> {
+    handler(lab, |lab, event: Event| {
+        if let Ok(speed) = field_value(&event).parse() {
+            lab.send(PlaybackCommand::SetSpeed(speed));
+        }
+    })
 }

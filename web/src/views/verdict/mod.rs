@@ -5,13 +5,11 @@ mod lanes;
 mod rounds;
 mod timeline;
 
-use crate::views::drawing::PictureView;
 use std::rc::Rc;
 
 use lab_common::text::capitalize;
 use lab_drawing::rows::{Setting, Staging};
 use lab_grader::report::{Report, Verdict};
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 pub(crate) use self::{
@@ -19,11 +17,12 @@ pub(crate) use self::{
     rounds::{Rounds, round_icon},
 };
 use crate::{
-    base::hooks::use_size,
+    base::{dom, handlers::toggles, hooks::use_size},
     state::challenge::{
         outcome::{Outcome, Selection},
         picture::{event_at, picture},
     },
+    views::drawing::PictureView,
 };
 
 /// The length at which a report's text is cut. The grader writes single sentences, but a file may hold anything.
@@ -67,20 +66,15 @@ pub(crate) fn RoundView(props: &VerdictProps) -> Html {
     let (width, _) = use_size(&scroller);
     // The causes may be out of view, and the pressed button may be replaced.
     use_effect_with((*why_presses, moment.clone()), |(presses, moment)| {
-        if let Some(moment) = moment.cast::<HtmlElement>()
-            && *presses > 0
-        {
-            let _ = moment.focus();
+        if *presses > 0 {
+            dom::focus_node(moment);
         }
     });
     let explanation = props.outcome.explanation();
     let round = explanation.round;
     let position = props.position();
     let seek = props.seek();
-    let toggle_why = Callback::from({
-        let is_why_open = is_why_open.clone();
-        move |_: MouseEvent| is_why_open.set(!*is_why_open)
-    });
+    let toggle_why = toggles(&is_why_open);
     let why = Callback::from({
         let seek = seek.clone();
         let is_why_open = is_why_open.setter();

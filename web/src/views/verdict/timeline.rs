@@ -2,11 +2,10 @@
 
 use gloo::timers::callback::Timeout;
 use lab_common::text::thousandths;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::{VerdictProps, clipped};
-use crate::base::icon::Glyph;
+use crate::base::{handlers::field_number, icon::Glyph, location};
 
 /// How long playback shows an ordinary event, and a step of the explanation.
 const EVENT_MS: u32 = 150;
@@ -43,9 +42,7 @@ pub(super) fn Timeline(props: &VerdictProps) -> Html {
         true => button("Pause", "pause", "ls-play", (position, false)),
         false => button("Play", "play", "ls-play", (position % end, true)),
     };
-    let oninput = move_to.reform(|event: InputEvent| {
-        (event.target_unchecked_into::<HtmlInputElement>().value_as_number() as usize, false)
-    });
+    let oninput = move_to.reform(|event: InputEvent| (field_number(&event) as usize, false));
     let percent = |position: usize| format!("{:.1}%", 100.0 * position as f64 / end as f64);
     let at = thousandths(events.get(position).map_or(explanation.round.duration_ms, |event| event.at_ms));
     let label = events.get(position).map_or_else(|| "end of the round".into(), |event| clipped(&event.label));
@@ -71,5 +68,5 @@ pub(super) fn Timeline(props: &VerdictProps) -> Html {
 
 fn inspect(challenge: &str) -> Callback<MouseEvent> {
     let address = format!("round={challenge}");
-    Callback::from(move |_| drop(gloo::utils::window().location().set_hash(&address)))
+    Callback::from(move |_| location::go(&address))
 }

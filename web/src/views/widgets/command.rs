@@ -4,7 +4,7 @@ use gloo::timers::callback::Timeout;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
-use crate::base::icon::Glyph;
+use crate::base::{handlers::handler, icon::Glyph};
 
 /// How long the status message, such as "Copied.", stays visible after the user presses a copy button.
 const STATUS_MS: u32 = 4000;
@@ -37,27 +37,32 @@ pub(crate) async fn copy(text: &str) -> bool {
     !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(text)).await.is_ok()
 }
 
+/// A hook that returns a handler that copies `text`, and for a while afterwards whether that has worked.
+#[hook]
+pub(crate) fn use_copy(text: &AttrValue) -> (Callback<MouseEvent>, Option<bool>) {
+    let is_copied = use_state_eq(|| None);
+    let onclick = handler(&(is_copied.setter(), text.clone()), |owned, _| {
+        let (is_copied, text) = owned.clone();
+        spawn_local(async move {
+            is_copied.set(Some(copy(&text).await));
+            Timeout::new(STATUS_MS, move || is_copied.set(None)).forget();
+        });
+    });
+    (onclick, *is_copied)
+}
+
+pub(crate) fn copy_status(is_copied: bool) -> &'static str {
+    if is_copied { "Copied." } else { "The browser blocked copying. Select the text instead." }
+}
+
 /// A hook that returns a button that copies `text`, and the message that reports the result.
 #[hook]
 pub(crate) fn use_copy_button(text: &AttrValue, label: &AttrValue, glyph: &'static str) -> (Html, Html) {
-    let is_copied = use_state_eq(|| None::<bool>);
-    let onclick = Callback::from({
-        let (is_copied, text) = (is_copied.setter(), text.clone());
-        move |_: MouseEvent| {
-            let (is_copied, text) = (is_copied.clone(), text.clone());
-            spawn_local(async move {
-                is_copied.set(Some(copy(&text).await));
-                Timeout::new(STATUS_MS, move || is_copied.set(None)).forget();
-            });
-        }
-    });
-    let (glyph, status) = match *is_copied {
-        None => (glyph, ""),
-        Some(true) => ("done", "Copied."),
-        Some(false) => (glyph, "The browser blocked copying. Select the text instead."),
-    };
+    let (onclick, is_copied) = use_copy(text);
+    let glyph = if is_copied == Some(true) { "done" } else { glyph };
+    let status = is_copied.map_or("", copy_status);
     (
         html! { <button type="button" class="ui-icon" aria-label={label.clone()} title={label.clone()} {onclick}><Glyph name={glyph} /></button> },
-        html! { <p role="status" class={classes!((*is_copied != Some(false)).then_some("hide"))}>{ status }</p> },
+        html! { <p role="status" class={classes!((is_copied != Some(false)).then_some("hide"))}>{ status }</p> },
     )
 }

@@ -10,7 +10,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::{
-    base::icon::Glyph,
+    base::{handlers::toggles, icon::Glyph},
     state::{context::use_lab, lab::Snapshot, model},
 };
 
@@ -82,7 +82,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         Level::Outage => ("is-outage", "alert"),
     };
     let expanded = explanation.is_some().to_string();
-    let toggle = Callback::from(move |_: MouseEvent| is_why_open.set(!*is_why_open));
+    let toggle = toggles(&is_why_open);
     html! {
         <>
             <div class={classes!("ui-health", class)}>

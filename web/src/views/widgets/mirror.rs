@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 use crate::{
     state::{
-        context::use_choose,
+        context::{chooses, use_choose},
         lab::Snapshot,
         model::{self, tiered},
         ui::{Selection, UiAction},
@@ -101,10 +101,7 @@ fn Partition(props: &PartitionProps) -> Html {
     let choose = use_choose();
     let h = &props.headline;
     let name = h.partition.name.clone();
-    let onclick = {
-        let name = name.clone();
-        Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Partition(name.clone()))))
-    };
+    let onclick = chooses(&choose, UiAction::Select(Selection::Partition(name.clone())));
     let words = model::partition_description(h);
     html! {
         <section role="group" aria-label={format!("Partition {name}")} aria-description={words.clone()}

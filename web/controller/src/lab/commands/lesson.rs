@@ -10,6 +10,7 @@ use crate::{
 };
 
 /// The buttons and knobs of a lesson.
+#[derive(Clone)]
 pub enum LessonCommand {
     GoToStep(usize),
     /// Starts the current lesson step and plays until its goal is met. If the learner only watches in this step

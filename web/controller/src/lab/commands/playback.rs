@@ -8,6 +8,7 @@ use crate::{
 };
 
 /// The controls of time: the play bar, the timeline and the scrubbers.
+#[derive(Clone)]
 pub enum PlaybackCommand {
     Play,
     /// Pauses, and freezes the picture with its flights.

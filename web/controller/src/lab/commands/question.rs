@@ -3,6 +3,7 @@
 use crate::lab::{Command, Lab, course::OpenLesson, quiz::Quiz};
 
 /// The controls of a marked question, in a lesson, a quiz or an interview.
+#[derive(Clone)]
 pub enum QuestionCommand {
     /// Pauses, and poses the lesson's question with this name. Its answer is computed from the cluster's current state.
     Ask(String),

@@ -9,6 +9,7 @@ use lab_runtime::{machine::Time, view::Action};
 use crate::lab::{Command, Lab, NarrativeScope, Replay};
 
 /// The controls of the Sandbox, and of any other picture of a cluster. A rejection becomes a notification.
+#[derive(Clone)]
 pub enum SandboxCommand {
     /// Performs an action, such as killing a broker.
     Act(Action),

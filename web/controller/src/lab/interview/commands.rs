@@ -6,6 +6,7 @@ use super::{Interview, InterviewKind};
 use crate::lab::{Command, Effect, Lab, Mode, State};
 
 /// The buttons of the interview page.
+#[derive(Clone)]
 pub enum InterviewCommand {
     ShowSetup(bool),
     /// Starts an interview of the turns that [`Lab::select_turns`] has returned.

@@ -41,6 +41,7 @@ impl State {
 }
 
 /// The buttons of "Quiz me".
+#[derive(Clone)]
 pub enum QuizCommand {
     /// Poses a question about the learner's cluster.
     PoseQuestion,

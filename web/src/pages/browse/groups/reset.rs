@@ -7,15 +7,18 @@ use lab_browse::{
     time::Clock,
 };
 use lab_common::decoded::Comments;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::{dialogs::ResetDialog, preview::preview};
 use crate::{
-    base::{file, icon::Glyph},
+    base::{
+        file,
+        handlers::{chosen_file, edit},
+        icon::Glyph,
+    },
     pages::browse::{
         POLL_MS,
-        widgets::{Equivalent, Panel, ReadOnlyNote, edit, loading, problem, segments, select, text_field},
+        widgets::{Equivalent, Panel, ReadOnlyNote, loading, problem, segments, select, text_field},
     },
     state::browse::{
         format::counted,
@@ -246,8 +249,7 @@ fn FileField(props: &FileProps) -> Html {
     let onchange = {
         let (action, on_read) = (action.clone(), props.on_read.clone());
         move |event: Event| {
-            let (chosen, on_read) =
-                (event.target_unchecked_into::<HtmlInputElement>().files().and_then(|it| it.item(0)), on_read.clone());
+            let (chosen, on_read) = (chosen_file(&event), on_read.clone());
             on_read.emit(None);
             action.run(async move {
                 let Some(chosen) = chosen else { return Ok(()) };

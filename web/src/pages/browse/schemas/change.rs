@@ -2,14 +2,16 @@
 
 use lab_browse::schemas::{CheckSchema, DeleteSchema, Reference, RegisterSchema, SchemaCheck, Verdict, Version};
 use lab_common::decoded::Comments;
-use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
 use crate::{
-    base::{file, location::go, route::subject_address},
-    pages::browse::widgets::{
-        Confirm, Tone, edit, flag, icon_button, problem, quiet_button, segments, text_field, write,
+    base::{
+        file,
+        handlers::{chosen_file, edit, field_value},
+        location::go,
+        route::subject_address,
     },
+    pages::browse::widgets::{Confirm, Tone, flag, icon_button, problem, quiet_button, segments, text_field, write},
     state::browse::{
         format::{counted, excerpt},
         hooks::{Action, use_action, use_cluster, use_poll, use_settled},
@@ -54,8 +56,7 @@ pub(super) fn RegisterDialog(props: &RegisterProps) -> Html {
     };
     let title = props.base.as_ref().map_or("New schema".into(), |base| format!("New version of {}", base.subject));
     let format = TYPES.iter().position(|(name, ..)| *name == form.schema_type).unwrap_or_default();
-    let oninput =
-        edit(&form, |form, event: InputEvent| form.text = event.target_unchecked_into::<HtmlTextAreaElement>().value());
+    let oninput = edit(&form, |form, event: InputEvent| form.text = field_value(&event));
     html! {
         <Confirm {title} verb="Register" {is_ready} on_confirm={write(&action, request, on_done)} {action}
             on_close={props.on_close.clone()} {commands} is_command_open=false>
@@ -86,7 +87,7 @@ fn load(form: &UseStateHandle<RegisterSchema>, action: &Action) -> Callback<Even
     });
     let action = action.clone();
     Callback::from(move |event: Event| {
-        let Some(chosen) = event.target_unchecked_into::<HtmlInputElement>().files().and_then(|it| it.item(0)) else {
+        let Some(chosen) = chosen_file(&event) else {
             return;
         };
         let on_read = on_read.clone();

@@ -6,12 +6,13 @@ use yew::prelude::*;
 use super::{POLL_MS, change::RegisterDialog};
 use crate::{
     base::{
+        handlers::edit,
         icon::Glyph,
         route::{subject_address, topic_address},
     },
     pages::browse::{
         frame::{Heading, search_field},
-        widgets::{CommandButton, edit, loading, pager, problem},
+        widgets::{CommandButton, loading, pager, problem},
     },
     state::browse::{
         format::excerpt,

@@ -12,12 +12,13 @@ use super::{
 };
 use crate::{
     base::{
+        handlers::edit,
         icon::Glyph,
         route::{subject_address, topic_address},
     },
     pages::browse::{
         frame::Heading,
-        widgets::{Equivalent, edit, loading, pager, problem, segments, select, write},
+        widgets::{Equivalent, loading, pager, problem, segments, select, write},
     },
     state::browse::{
         format::counted,

@@ -7,8 +7,8 @@ use lab_browse::{
 use yew::prelude::*;
 
 use crate::{
-    base::route::subject_address,
-    pages::browse::widgets::{Tone, choice, code, edit, flag, loading, problem, quiet_button},
+    base::{handlers::edit, route::subject_address},
+    pages::browse::widgets::{Tone, choice, code, flag, loading, problem, quiet_button},
     state::browse::{
         content::{dump, spaced},
         format::{excerpt, prefix, size},

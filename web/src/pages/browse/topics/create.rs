@@ -4,8 +4,8 @@ use lab_browse::topics::CreateTopic;
 use yew::prelude::*;
 
 use crate::{
-    base::{location::go, route::topic_address},
-    pages::browse::widgets::{Confirm, edit, icon_button, quiet_button, text_field, write},
+    base::{handlers::edit, location::go, route::topic_address},
+    pages::browse::widgets::{Confirm, icon_button, quiet_button, text_field, write},
     state::browse::hooks::{use_action, use_cluster},
 };
 

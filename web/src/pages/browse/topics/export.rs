@@ -6,8 +6,8 @@ use lab_browse::records::{Export, ExportFormat, Seek};
 use yew::prelude::*;
 
 use crate::{
-    base::file,
-    pages::browse::widgets::{Dialog, Equivalent, button, edit, problem, quiet_button, segments, write},
+    base::{file, handlers::edit},
+    pages::browse::widgets::{Dialog, Equivalent, button, problem, quiet_button, segments, write},
     state::browse::{
         format::{counted, excerpt},
         hooks::{Action, use_action, use_cluster},

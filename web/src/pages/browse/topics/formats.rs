@@ -9,8 +9,8 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::{
-    base::file,
-    pages::browse::widgets::{Dialog, Equivalent, Tone, button, edit, flag, problem, select},
+    base::{file, handlers::edit},
+    pages::browse::widgets::{Dialog, Equivalent, Tone, button, flag, problem, select},
     state::browse::{
         api::Problem,
         hooks::{Polled, use_action, use_cluster, use_poll},

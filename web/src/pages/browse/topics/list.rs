@@ -6,10 +6,10 @@ use yew::prelude::*;
 
 use super::{count_bound, fault, is_compacted, known, rate, trend};
 use crate::{
-    base::{icon::Glyph, route::topic_address},
+    base::{handlers::edit, icon::Glyph, route::topic_address},
     pages::browse::{
         frame::{Heading, MAX_NAMES, search_field},
-        widgets::{CommandButton, Tone, edit, flag, loading, pager, problem, select, sparkline},
+        widgets::{CommandButton, Tone, flag, loading, pager, problem, select, sparkline},
     },
     state::browse::{
         format::{counted, number, size},

@@ -24,10 +24,13 @@ use yew::prelude::*;
 use super::{
     POLL_MS,
     frame::{Entry, Frame, MAX_NAMES, NameList, Search, Tab},
-    widgets::{Tone, edit, quiet_button},
+    widgets::{Tone, quiet_button},
 };
 use crate::{
-    base::route::{Browse, TopicPlace, topic_address},
+    base::{
+        handlers::edit,
+        route::{Browse, TopicPlace, topic_address},
+    },
     state::browse::{
         format::{counted, number},
         hooks::{use_cluster, use_search},

@@ -10,8 +10,8 @@ use yew::prelude::*;
 
 use super::{fault, known, table::key_class};
 use crate::{
-    base::{hooks::use_size, icon::Glyph, route::group_address},
-    pages::browse::widgets::{Tone, edit, flag, pager},
+    base::{handlers::edit, hooks::use_size, icon::Glyph, route::group_address},
+    pages::browse::widgets::{Tone, flag, pager},
     state::browse::{
         format::{counted, excerpt, number, size},
         kept::FOLDED_PARTITIONS,

@@ -8,15 +8,17 @@ use lab_browse::{
     records::SchemaRef,
     topics::{DescribeTopic, Topic},
 };
-use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use super::{content::schema_name, records::partition_name};
 use crate::{
-    base::{icon::Glyph, route::record_address},
+    base::{
+        handlers::{edit, field_value},
+        icon::Glyph,
+        route::record_address,
+    },
     pages::browse::widgets::{
-        Equivalent, Panel, ReadOnlyNote, Tone, edit, flag, icon_button, problem, quiet_button, select, text_field,
-        write,
+        Equivalent, Panel, ReadOnlyNote, Tone, flag, icon_button, problem, quiet_button, select, text_field, write,
     },
     state::browse::{
         draft::{Draft, Encoding, Part},
@@ -201,7 +203,7 @@ fn value_fields(
     let (value, on_part) = (&draft.value, edit(draft, |draft, part| draft.value = part));
     let offered = encodings(&props.draft.value, &props.formats.value, topic.value_schema.as_ref(), true);
     let oninput = change(value, &on_part, |part, event: InputEvent| {
-        part.text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+        part.text = field_value(&event);
     });
     let looks_like_json = value.encoding == Encoding::Text && value.text.trim_start().starts_with(['{', '[']);
     let json = looks_like_json.then(|| serde_json::from_str::<serde::de::IgnoredAny>(&value.text));

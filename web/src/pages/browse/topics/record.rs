@@ -24,8 +24,11 @@ use super::{
     topic::Modal,
 };
 use crate::{
-    base::route::{group_address, record_address},
-    pages::browse::widgets::{Equivalent, Panel, Tone, button, code, edit, flag, loading, problem, quiet_button},
+    base::{
+        handlers::edit,
+        route::{group_address, record_address},
+    },
+    pages::browse::widgets::{Equivalent, Panel, Tone, button, code, flag, loading, problem, quiet_button},
     state::browse::{
         api::{self, Problem},
         draft::{Draft, MAX_EDITED_BYTES},

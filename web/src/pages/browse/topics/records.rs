@@ -14,9 +14,9 @@ use yew::prelude::*;
 
 use super::{export::ExportButton, resend::Selection, table::Table, topic::Modal};
 use crate::{
-    base::icon::Glyph,
+    base::{handlers::edit, icon::Glyph},
     pages::browse::widgets::{
-        CommandButton, Dialog, choice, edit, icon_button, problem, quiet_button, select, step_button, text_field,
+        CommandButton, Dialog, choice, icon_button, problem, quiet_button, select, step_button, text_field,
     },
     state::browse::{
         format::{counted, excerpt, number},

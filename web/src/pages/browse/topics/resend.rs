@@ -13,12 +13,12 @@ use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
-    base::{icon::Glyph, route::record_address},
+    base::{handlers::edit, icon::Glyph, route::record_address},
     pages::browse::{
         POLL_MS,
         frame::focus_heading,
         widgets::{
-            CommandButton, Confirm, Tone, edit, flag, icon_button, problem, quiet_button, segments, text_field, write,
+            CommandButton, Confirm, Tone, flag, icon_button, problem, quiet_button, segments, text_field, write,
         },
     },
     state::browse::{

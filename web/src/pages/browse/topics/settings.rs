@@ -12,11 +12,11 @@ use yew::prelude::*;
 
 use super::{count_bound, records::partition_name};
 use crate::{
-    base::location::go,
+    base::{handlers::edit, location::go},
     pages::browse::{
         frame::search_field,
         widgets::{
-            Confirm, Equivalent, Panel, ReadOnlyNote, Tone, button, edit, flag, icon_button, loading, problem, select,
+            Confirm, Equivalent, Panel, ReadOnlyNote, Tone, button, flag, icon_button, loading, problem, select,
             text_field, write,
         },
     },

@@ -26,11 +26,11 @@ use super::{
     settings::SettingsPanel,
 };
 use crate::{
-    base::{icon::Glyph, route::TopicPlace},
+    base::{handlers::edit, icon::Glyph, route::TopicPlace},
     pages::browse::{
         POLL_MS,
         frame::Heading,
-        widgets::{edit, loading, problem},
+        widgets::{loading, problem},
     },
     state::browse::{
         api::{NO_RESPONSE, NOT_FOUND, Problem},

@@ -6,11 +6,14 @@ use std::rc::Rc;
 
 pub(super) use dialog::{Confirm, Dialog, Panel};
 use lab_browse::Call;
-use web_sys::{HtmlInputElement, HtmlSelectElement};
+use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use crate::{
-    base::icon::Glyph,
+    base::{
+        handlers::{edit, field_index, field_value},
+        icon::Glyph,
+    },
     state::browse::{
         api::{self, Problem},
         content::{TokenKind, pieces},
@@ -37,19 +40,6 @@ impl Tone {
             Self::Blue => "br-blue",
         }
     }
-}
-
-/// Returns a callback that applies `change` to a copy of the state, and stores the result.
-pub(super) fn edit<T: Clone + 'static, A: 'static>(
-    state: &UseStateHandle<T>,
-    change: impl Fn(&mut T, A) + 'static,
-) -> Callback<A> {
-    let state = state.clone();
-    Callback::from(move |argument| {
-        let mut value = (*state).clone();
-        change(&mut value, argument);
-        state.set(value);
-    })
 }
 
 /// Returns a callback that sends `request`, if there is one, and passes the response to `on_done`.
@@ -181,7 +171,7 @@ pub(super) fn choice(
 }
 
 pub(super) fn text_field(label: &str, value: &str, placeholder: &str, on_input: Callback<String>) -> Html {
-    let oninput = on_input.reform(|event: InputEvent| event.target_unchecked_into::<HtmlInputElement>().value());
+    let oninput = on_input.reform(|event: InputEvent| field_value(&event));
     html! {
         <input class="br-field br-mono" aria-label={label.to_owned()} placeholder={placeholder.to_owned()} value={value.to_owned()}
             spellcheck="false" autocomplete="off" autocapitalize="off" {oninput} />
@@ -212,7 +202,7 @@ fn Select(props: &SelectProps) -> Html {
             }
         }
     });
-    let chosen = |event: Event| event.target_unchecked_into::<HtmlSelectElement>().selected_index().max(0) as usize;
+    let chosen = |event: Event| field_index(&event);
     html! {
         <select class="br-field" aria-label={props.label.clone()} ref={node} onchange={props.on_choose.reform(chosen)}>
             { for props.options.iter().map(|option| html! { <option>{ option }</option> }) }

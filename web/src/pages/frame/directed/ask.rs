@@ -9,13 +9,17 @@ use lab_lessons::{
 use yew::prelude::*;
 
 use super::super::{
-    action::{MAIN_BUTTON, exists, focus, is_focus_lost, is_repeated_click, reveal},
+    action::{MAIN_BUTTON, is_focus_lost},
     question,
 };
 use crate::{
-    base::icon::Glyph,
+    base::{
+        dom::{exists, focus, reveal},
+        handlers::sets,
+        icon::Glyph,
+    },
     state::{
-        context::use_lab,
+        context::{sends, use_lab},
         lab::{
             ActiveQuestion, DirectedView, Lab, LessonCommand, PlaybackCommand, QuestionCommand, SandboxCommand,
             StepPhase,
@@ -135,20 +139,19 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     let Some(spec) = lesson.steps.get(step).and_then(step::of) else { return Html::default() };
     let captions = Captions::of(&lesson, step);
     let primary = Primary::of(view, spec, &captions);
-    let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {
-        let lab = lab.clone();
-        html! { <button class="ui-quiet" aria-label={label} title={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /></button> }
+    let quiet = |glyph: &'static str, label: &'static str, onclick: Callback<MouseEvent>| {
+        html! { <button class="ui-quiet" aria-label={label} title={label} {onclick}><Glyph name={glyph} /></button> }
     };
     let is_unmet = spec.play.is_some() && view.tries.iter().all(|it| !it.outcome.is_target_met) && !view.is_borrowed;
     // The hint gives way to the reply to the next try.
     let place = (step, view.tries.last().map_or(0, |last| last.number));
     let is_hinted = is_unmet && *hinted == Some(place);
     let help = if is_unmet && view.tries.len() >= MISSES && !is_hinted {
-        quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(place))))
+        quiet("bulb", "Hint", sets(&hinted, Some(place)))
     } else if spec.play.is_some() && primary != Primary::Next {
-        quiet("right", "Skip this step", Box::new(move |lab| lab.send(LessonCommand::GoToStep(step + 1))))
+        quiet("right", "Skip this step", sends(&lab, LessonCommand::GoToStep(step + 1)))
     } else if primary == Primary::Next && view.span.is_some_and(|(start, end)| start < end) {
-        quiet("replay", "Show me", Box::new(|lab| lab.send(LessonCommand::PerformStep)))
+        quiet("replay", "Show me", sends(&lab, LessonCommand::PerformStep))
     } else {
         Html::default()
     };
@@ -188,22 +191,15 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         }
         _ => None,
     };
-    let onclick = Callback::from({
-        let lab = lab.clone();
-        let primary = primary.clone();
-        let view = view.clone();
-        move |event: MouseEvent| {
-            if !is_repeated_click(&event) {
-                primary.press(&lab, step, &view);
-            }
-        }
-    });
+    let pressed = primary.clone();
+    let shown = view.clone();
+    let onclick = quiz::on_press(&lab, move |lab| pressed.press(lab, step, &shown));
     html! {
         <>
             <div class="dr-task">{ content }<p class="dr-status" role="status">{ status }</p></div>
             <div class="ls-action dr-ask">
                 <button {class} {onclick} aria-label={name} aria-disabled={disabled} data-asks={asks.then_some("")}>{ primary.content(is_question_in_view) }</button>
-                <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.send(LessonCommand::GoToStep(step - 1)))) } }</span>
+                <span class="ls-back">if step > 0 { { quiet("left", "Back", sends(&lab, LessonCommand::GoToStep(step - 1))) } }</span>
                 <span class="ls-help">{ help }</span>
             </div>
         </>
@@ -251,9 +247,8 @@ fn prediction(active: &ActiveQuestion, captions: &Captions<'_>, view: &DirectedV
     )
 }
 
-fn watch(lab: &Lab) -> Html {
-    let lab = lab.clone();
-    html! { <button class="dr-solve" onclick={move |_| lab.send(LessonCommand::PerformStep)}>{ "Watch this try" }</button> }
+fn solve_button(lab: &Lab, label: &'static str, command: LessonCommand) -> Html {
+    html! { <button class="dr-solve" onclick={sends(lab, command)}>{ label }</button> }
 }
 
 /// Renders a free step's target, and the reply to the try on screen or else the hint.
@@ -264,13 +259,13 @@ fn target(lab: &Lab, captions: &Captions<'_>, spec: &StepSpec, view: &DirectedVi
     let solution: Vec<_> = spec.play.iter().flat_map(|play| &play.knobs).map(|knob| knob.solution.clone()).collect();
     let status = match &view.outcome {
         _ if is_hinted => {
-            let lab = lab.clone();
-            html! { <>{ line("hint") }{ " " }<button class="dr-solve" onclick={move |_| lab.send(LessonCommand::SetKnobs { values: solution.clone(), is_final: true })}>{ "Set it for me" }</button></> }
+            let solve = LessonCommand::SetKnobs { values: solution, is_final: true };
+            html! { <>{ line("hint") }{ " " }{ solve_button(lab, "Set it for me", solve) }</> }
         }
         Some(outcome) => {
             let reply = outcome.holding.first().map(|name| captions.first("reply", name)).unwrap_or_default();
             let (class, word) = if is_met { ("is-good", "Target met.") } else { ("is-bad", "Not yet.") };
-            html! { <><b {class}>{ word }</b>{ " " }{ formatted(&outcome.variables.fill_known_sentences(reply)) }if !is_met { { " " }{ watch(lab) } }</> }
+            html! { <><b {class}>{ word }</b>{ " " }{ formatted(&outcome.variables.fill_known_sentences(reply)) }if !is_met { { " " }{ solve_button(lab, "Watch this try", LessonCommand::PerformStep) } }</> }
         }
         None if has_moment(spec) && !less_motion() => {
             "While the try runs, press a button in the picture at the right moment.".into()

@@ -12,6 +12,7 @@ use super::knobs;
 use crate::{
     base::icon::Glyph,
     state::{
+        context::sends,
         lab::{DirectedView, Lab, LessonCommand, StepPhase},
         settings::less_motion,
     },
@@ -39,10 +40,9 @@ pub(super) fn controls(
     };
 
     let element = |StepControl { control, knob, choice }: StepControl| {
-        let lab = lab.clone();
         let element = match (control.kind, knob) {
             (ControlKind::Field | ControlKind::Slider { .. }, Some(knob)) => {
-                knobs::control(&lab, captions, view, knob, &all_knobs[knob])
+                knobs::control(lab, captions, view, knob, &all_knobs[knob])
             }
             (ControlKind::Try, _) => {
                 let mut values = timed.as_ref().unwrap_or(&view.knobs).clone();
@@ -51,10 +51,9 @@ pub(super) fn controls(
                     is_set = (!needs_run).then(|| view.knobs[knob] == choice);
                     values[knob] = choice;
                 }
-                let continues = timed.is_some();
-                button(&control, is_set, move || lab.send(LessonCommand::PlayTry { values: values.clone(), continues }))
+                button(&control, is_set, sends(lab, LessonCommand::PlayTry { values, continues: timed.is_some() }))
             }
-            _ => button(&control, None, move || lab.send(LessonCommand::PerformStep)),
+            _ => button(&control, None, sends(lab, LessonCommand::PerformStep)),
         };
         (control, element)
     };
@@ -76,10 +75,10 @@ fn with_moment(knobs: &[Knob], view: &DirectedView, now: Time) -> Option<Vec<Val
     (planned.as_int()? > next_ms).then_some(values)
 }
 
-fn button(control: &Control, is_set: Option<bool>, onpress: impl Fn() + 'static) -> Html {
+fn button(control: &Control, is_set: Option<bool>, onclick: Callback<MouseEvent>) -> Html {
     let class = classes!("dr-press", (!control.is_shown).then_some("is-reserved"));
     html! {
-        <button {class} aria-pressed={is_set.map(|it| it.to_string())} onclick={move |_| onpress()}>
+        <button {class} aria-pressed={is_set.map(|it| it.to_string())} {onclick}>
             <Glyph name="bolt" /><span>{ formatted(&control.label) }</span>
         </button>
     }

@@ -5,11 +5,13 @@ use lab_lessons::{
     step::{self, Captions, Domain, Knob, StepSpec},
 };
 use lab_sim::goal::Value;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::{
-    base::icon::Glyph,
+    base::{
+        handlers::{field_value, handler},
+        icon::Glyph,
+    },
     state::lab::{DirectedView, Lab, LessonCommand, Try},
     views::widgets::markdown::formatted,
 };
@@ -25,9 +27,8 @@ pub(super) fn panel(lab: &Lab, captions: &Captions<'_>, spec: &StepSpec, view: &
 
 /// Renders the control of the `knob` with this `index`.
 pub(super) fn control(lab: &Lab, captions: &Captions<'_>, view: &DirectedView, index: usize, knob: &Knob) -> Html {
-    let lab = lab.clone();
     let values = view.knobs.clone();
-    let onset = Callback::from(move |(value, is_final): (Value, bool)| {
+    let onset = handler(lab, move |lab, (value, is_final): (Value, bool)| {
         let mut values = values.clone();
         values[index] = value;
         lab.send(LessonCommand::SetKnobs { values, is_final });
@@ -69,17 +70,14 @@ fn Control(props: &ControlProps) -> Html {
     let ControlProps { name, domain, labels, value, text, onset, is_dragged } = props;
     // A typed text that the knob cannot have stays in its field, beside the reason.
     let invalid = use_state_eq(|| None::<String>);
-    use_effect_with(value.clone(), {
-        let invalid = invalid.setter();
-        move |_| invalid.set(None)
-    });
+    use_effect_with((value.clone(), invalid.setter()), |(_, invalid)| invalid.set(None));
     let typed = (*invalid).clone().unwrap_or_else(|| value.to_string());
     let label = name.replace('`', "");
 
     let onchange = Callback::from({
         let (onset, domain, invalid) = (onset.clone(), domain.clone(), invalid.setter());
         move |event: Event| {
-            let text = event.target_unchecked_into::<HtmlInputElement>().value();
+            let text = field_value(&event);
             let value = domain.parse(text.trim());
             invalid.set(value.is_none().then_some(text));
             value.into_iter().for_each(|value| onset.emit((value, event.type_() == "change")));
@@ -92,13 +90,8 @@ fn Control(props: &ControlProps) -> Html {
     let input = match *domain {
         Domain::Range { from, to, by } if is_stepped => {
             let button = |sign: &'static str, word: &str, next: i64| {
-                let onset = onset.clone();
                 let is_allowed = (from..=to).contains(&next);
-                let onclick = move |_| {
-                    if is_allowed {
-                        onset.emit((Value::Int(next), true));
-                    }
-                };
+                let onclick = is_allowed.then(|| onset.reform(move |_| (Value::Int(next), true)));
                 html! { <button aria-label={format!("{word} {label}")} aria-disabled={(!is_allowed).then_some("true")} {onclick}>{ sign }</button> }
             };
             let now = value.as_int().unwrap_or(from);
@@ -115,9 +108,8 @@ fn Control(props: &ControlProps) -> Html {
         }
         Domain::Choices(_) => {
             let choice = |(choice, text): &(Value, String)| {
-                let onset = onset.clone();
                 let chosen = choice.clone();
-                html! { <label><input type="radio" name={label.clone()} checked={choice == value} onchange={move |_| onset.emit((chosen.clone(), true))} /><span>{ formatted(text) }</span></label> }
+                html! { <label><input type="radio" name={label.clone()} checked={choice == value} onchange={onset.reform(move |_| (chosen.clone(), true))} /><span>{ formatted(text) }</span></label> }
             };
             html! { <div class="dr-choices" role="radiogroup" aria-label={label.clone()}>{ for labels.iter().map(choice) }</div> }
         }

@@ -3,14 +3,17 @@
 use std::rc::Rc;
 
 use lab_common::text::{tenths, thousandths};
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::super::playback::{Playback, speed_menu};
 use crate::{
-    base::{icon::Glyph, pace},
+    base::{
+        handlers::{field_number, handler},
+        icon::Glyph,
+        pace,
+    },
     state::{
-        context::{use_click, use_lab},
+        context::{sends, use_click, use_lab},
         lab::{DirectedView, PlaybackCommand, Snapshot, StepPhase},
         ui::UiAction,
     },
@@ -46,21 +49,12 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
         let style = format!("--wide:{wide:.1}%;--narrow:{narrow:.1}%");
         html! { <b class="dr-moment" {style} aria-hidden="true">{ number }</b> }
     });
-    let oninput = Callback::from({
-        let lab = lab.clone();
-        move |event: InputEvent| {
-            lab.send(PlaybackCommand::ScrubStep(
-                event.target_unchecked_into::<HtmlInputElement>().value_as_number() / 100.0,
-            ));
-        }
-    });
-    let onkeydown = Callback::from({
-        let lab = lab.clone();
-        move |event: KeyboardEvent| {
-            if let key @ ("ArrowLeft" | "ArrowRight") = event.key().as_str() {
-                event.prevent_default();
-                lab.send(PlaybackCommand::StepThroughChanges { is_later: key == "ArrowRight" });
-            }
+    let oninput =
+        handler(&lab, |lab, event: InputEvent| lab.send(PlaybackCommand::ScrubStep(field_number(&event) / 100.0)));
+    let onkeydown = handler(&lab, |lab, event: KeyboardEvent| {
+        if let key @ ("ArrowLeft" | "ArrowRight") = event.key().as_str() {
+            event.prevent_default();
+            lab.send(PlaybackCommand::StepThroughChanges { is_later: key == "ArrowRight" });
         }
     });
 
@@ -70,10 +64,7 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let is_waiting = view.phase == StepPhase::Ready;
     let is_still = is_waiting || start == end;
-    let toggle = Callback::from({
-        let lab = lab.clone();
-        move |_: MouseEvent| lab.send(PlaybackCommand::Toggle)
-    });
+    let toggle = sends(&lab, PlaybackCommand::Toggle);
     html! {
         <section class={classes!("ls-playback", is_waiting.then_some("is-waiting"))} aria-label="Timeline">
             <button class="ui-icon ls-play" aria-label={label} title={label} disabled={is_still} onclick={toggle}><Glyph name={glyph} /></button>

@@ -10,15 +10,14 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::{
-    super::{
-        action::{exists, reveal},
-        prose::Prose,
-        snippet::snippet,
-    },
+    super::{prose::Prose, snippet::snippet},
     knobs,
 };
 use crate::{
-    base::hooks::use_window_width,
+    base::{
+        dom::{exists, reveal},
+        hooks::use_window_width,
+    },
     state::{context::use_lab, lab::OpenLessonView},
     views::widgets::markdown::formatted,
 };

@@ -11,7 +11,10 @@ use yew::prelude::*;
 
 use crate::{
     base::icon::Glyph,
-    state::{context::use_lab, lab::LessonCommand},
+    state::{
+        context::{sends, use_lab},
+        lab::LessonCommand,
+    },
     views::widgets::markdown::formatted,
 };
 
@@ -52,14 +55,9 @@ pub(crate) fn WhatIfTable(props: &WhatIfProps) -> Html {
     };
     let label = |name: &str| props.variables.fill(words.label("what-if", name).unwrap_or_default());
     let watch = |run: usize| {
-        let (lab, measured, is_shown) = (lab.clone(), runs[run].clone(), props.watching == Some(run));
-        let onclick = Callback::from(move |_: MouseEvent| {
-            if is_shown {
-                lab.send(LessonCommand::BackToMyRun)
-            } else {
-                lab.send(LessonCommand::WatchRun { run, session: measured.session.clone() })
-            }
-        });
+        let is_shown = props.watching == Some(run);
+        let show = LessonCommand::WatchRun { run, session: runs[run].session.clone() };
+        let onclick = sends(&lab, if is_shown { LessonCommand::BackToMyRun } else { show });
         let name = format!("Watch {}", label(&what_if.runs[run].name).replace('`', ""));
         html! { <td><button class="ls-watch" aria-label={name} aria-pressed={is_shown.to_string()} {onclick}><Glyph name="play" />{ "Watch" }</button></td> }
     };

@@ -5,7 +5,6 @@ use lab_lessons::{
     handbook::{Comparison, Setting},
     interview::answers::Answer,
 };
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::{
@@ -15,6 +14,7 @@ use super::{
     use_contents,
 };
 use crate::{
+    base::dom,
     pages::site::{Chapter, articles::breakable, lesson_address, reference::short_default},
     state::library::use_answers,
     views::widgets::text::filled,
@@ -37,10 +37,7 @@ pub(super) fn ModulePage(props: &ModulePageProps) -> Html {
     let has_target = page.is_some_and(|page| page.comparisons.iter().any(|table| table.name == props.target));
     // The answers lengthen the page, which may be too short to scroll to the target before they arrive.
     use_effect_with((has_target, answers.is_some(), target.clone()), |(_, _, target)| {
-        if let Some(target) = target.cast::<HtmlElement>() {
-            let _ = target.focus();
-            target.scroll_into_view();
-        }
+        dom::jump_to(target);
     });
     let number = course::modules().iter().take_while(|module| module.name != props.module).count() + 1;
     let content = page.map(|page| {

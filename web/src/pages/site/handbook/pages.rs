@@ -3,11 +3,10 @@
 use std::{collections::BTreeMap, sync::OnceLock};
 
 use lab_lessons::handbook::{self, error_pages, pasted::near, tasks, worked_designs};
-use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use super::Contents;
-use crate::state::library;
+use crate::{base::hooks::use_loaded, state::library};
 
 /// The files of `lessons/handbook`, by name.
 static FILES: OnceLock<BTreeMap<String, String>> = OnceLock::new();
@@ -53,13 +52,6 @@ async fn download() -> Option<Contents> {
 /// if it failed.
 #[hook]
 pub(in crate::pages::site) fn use_contents() -> Option<&'static Contents> {
-    let is_settled = use_state_eq(|| CONTENTS.get().is_some());
-    let settle = is_settled.setter();
-    use_effect_with((), move |()| {
-        spawn_local(async move {
-            fetch_contents().await;
-            settle.set(true);
-        });
-    });
-    is_settled.then(loaded_contents)
+    let is_settled = use_loaded(fetch_contents()).is_some();
+    (is_settled || CONTENTS.get().is_some()).then(loaded_contents)
 }

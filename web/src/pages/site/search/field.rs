@@ -1,13 +1,12 @@
 //! The search field with its shortcuts and keyboard navigation.
 
-use gloo::utils::document;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, HtmlInputElement, Node};
 use yew::prelude::*;
 
 use super::{MAX_PASTED_CHARS, results::Results};
 use crate::{
-    base::{hooks::use_keys, icon::Glyph},
+    base::{dom::exists, handlers::field_value, hooks::use_keys, icon::Glyph},
     state::settings::Settings,
 };
 
@@ -29,7 +28,7 @@ pub(crate) fn SearchField(props: &SearchFieldProps) -> Html {
     let (root, input) = (use_node_ref(), use_node_ref());
     use_shortcuts(&input, &props.on_reveal);
     let oninput = use_callback((query.setter(), is_open.setter()), |event: InputEvent, (query, is_open)| {
-        query.set(event.target_unchecked_into::<HtmlInputElement>().value().chars().take(MAX_PASTED_CHARS).collect());
+        query.set(field_value(&event).chars().take(MAX_PASTED_CHARS).collect());
         is_open.set(true);
     });
     let onfocus = use_callback(is_open.setter(), |_: FocusEvent, is_open| is_open.set(true));
@@ -98,7 +97,6 @@ fn use_shortcuts(input: &NodeRef, on_reveal: &Callback<()>) {
 }
 
 fn is_shortcut(event: &KeyboardEvent) -> bool {
-    let exists = |selector: &str| matches!(document().query_selector(selector), Ok(Some(_)));
     let is_typing = || {
         let target = event.target_dyn_into::<Element>();
         target.is_some_and(|target| ["INPUT", "SELECT", "TEXTAREA"].contains(&target.tag_name().as_str()))

@@ -9,6 +9,7 @@ use yew::prelude::*;
 
 use super::use_controls;
 use crate::{
+    base::handlers::handler,
     state::{context::use_lab, model},
     views::widgets::menu::MenuItem,
 };
@@ -36,9 +37,8 @@ pub(super) fn LinkItems(LinkItemsProps { node, name }: &LinkItemsProps) -> Html 
     let reconnect: Vec<Action> = peers.iter().filter(|b| is_cut(b)).map(heal).collect();
 
     let press = |actions: Vec<Action>| {
-        let lab = lab.clone();
         let controls = controls.clone();
-        Callback::from(move |_: MouseEvent| actions.iter().for_each(|action| controls.act(&lab, action)))
+        handler(&lab, move |lab, _| actions.iter().for_each(|action| controls.act(lab, action)))
     };
     let link = |b: &NodeId| {
         let (word, action) = if is_cut(b) { ("Heal", heal(b)) } else { ("Cut", cut(b)) };

@@ -1,18 +1,18 @@
 //! The hex dump and decoded fields of one message. Hovering over or focusing a field highlights its bytes, and vice
 //! versa.
 
-use std::rc::Rc;
-
 use ::bytes::Bytes;
 use lab_protocol::wire::{
     annotate::{FrameKind, Note, annotate},
     api::ApiKey,
 };
 use lab_runtime::trace::FrameFacts;
-use wasm_bindgen::JsCast;
 use yew::prelude::*;
 
-use crate::views::widgets::meaning;
+use crate::{
+    base::{dom, handlers::handler},
+    views::widgets::meaning,
+};
 
 /// The maximum number of a message's bytes shown in the hex dump. The rest are summarized as "and N more bytes".
 const MAX_BYTES: usize = 4096;
@@ -42,39 +42,29 @@ pub(crate) fn BytesOf(props: &BytesProps) -> Html {
         annotate(bytes, what)
     });
     let chosen = use_state(|| None::<usize>);
-    let choose = {
-        let chosen = chosen.clone();
-        Callback::from(move |index: usize| chosen.set(Some(index)))
-    };
+    let choose = handler(&chosen, |chosen, index: usize| chosen.set(Some(index)));
     // The wide layout initially highlights the most informative field.
     let first = || notes.iter().enumerate().map(|(i, n)| (meaning::weight(&n.path), usize::MAX - i)).max();
     let lit = chosen.or_else(|| first().filter(|(weight, _)| props.roomy && *weight > 0).map(|(_, i)| usize::MAX - i));
-    // A click on a byte brings its field into view and gives it the focus.
-    let go = {
-        let (choose, id) = (choose.clone(), id_of(&props.facts));
-        Callback::from(move |index: usize| {
-            choose.emit(index);
-            let document = web_sys::window().and_then(|window| window.document());
-            let field = document.and_then(|d| d.get_element_by_id(&format!("{id}-{index}")));
-            if let Some(field) = field.and_then(|field| field.dyn_into::<web_sys::HtmlElement>().ok()) {
-                let _ = field.focus();
-            }
-        })
-    };
     let id = id_of(&props.facts);
+    // A click on a byte brings its field into view and gives it the focus.
+    let go = handler(&choose, move |choose, index: usize| {
+        choose.emit(index);
+        dom::focus(&format!("#{id}-{index}"));
+    });
     html! {
         <>
-            <Hex bytes={props.bytes.clone()} notes={notes.clone()} {lit} choose={choose.clone()} {go} row={props.row} />
+            { hex(props, &notes, lit, &choose, &go) }
             if props.roomy { { field_description(&notes, lit) } }
-            <Fields {notes} {lit} {choose} {id} roomy={props.roomy} />
+            { fields(props, &notes, lit, &choose) }
         </>
     }
 }
 
 /// Returns the prefix for the DOM ids of a protocol message's decoded fields. Requests and responses have different
 /// prefixes, so that both can be shown at once.
-fn id_of(facts: &FrameFacts) -> AttrValue {
-    if facts.response { "answer".into() } else { "question".into() }
+fn id_of(facts: &FrameFacts) -> &'static str {
+    if facts.response { "answer" } else { "question" }
 }
 
 /// Renders the name, value, meaning and byte position of the highlighted protocol field. `notes` are the message's
@@ -90,29 +80,18 @@ fn field_description(notes: &[Note], lit: Option<usize>) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct HexProps {
-    bytes: Bytes,
-    notes: Rc<Vec<Note>>,
-    lit: Option<usize>,
-    choose: Callback<usize>,
-    go: Callback<usize>,
-    row: usize,
-}
-
-#[component]
-fn Hex(props: &HexProps) -> Html {
-    let lit = props.lit.and_then(|lit| props.notes.get(lit)).map_or(0..0, |note| note.range.clone());
-    let owner = |at: usize| props.notes.partition_point(|note| note.range.end <= at);
+fn hex(props: &BytesProps, notes: &[Note], lit: Option<usize>, choose: &Callback<usize>, go: &Callback<usize>) -> Html {
+    let lit = lit.and_then(|lit| notes.get(lit)).map_or(0..0, |note| note.range.clone());
+    let owner = |at: usize| notes.partition_point(|note| note.range.end <= at);
     let on = |at: usize| lit.contains(&at).then_some("on");
     let rows = props.bytes.chunks(props.row).take(MAX_BYTES / props.row).enumerate().map(|(row, chunk)| {
         let base = row * props.row;
         let cells = chunk.iter().enumerate().map(|(i, byte)| {
             let at = base + i;
             let note = owner(at);
-            let hover = props.choose.reform(move |_: MouseEvent| note);
-            let click = props.go.reform(move |_: MouseEvent| note);
-            let ends = props.notes.get(note).is_some_and(|n| n.range.end == at + 1);
+            let hover = choose.reform(move |_: MouseEvent| note);
+            let click = go.reform(move |_: MouseEvent| note);
+            let ends = notes.get(note).is_some_and(|n| n.range.end == at + 1);
             let class = classes!(on(at), (*byte == 0).then_some("z"), ends.then_some("end"));
             html! { <span key={at} {class} onmouseenter={hover} onclick={click}>{ format!("{byte:02x}") }</span> }
         });
@@ -137,31 +116,21 @@ fn Hex(props: &HexProps) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct FieldsProps {
-    notes: Rc<Vec<Note>>,
-    lit: Option<usize>,
-    choose: Callback<usize>,
-    id: AttrValue,
-    roomy: bool,
-}
-
-#[component]
-fn Fields(props: &FieldsProps) -> Html {
+fn fields(props: &BytesProps, notes: &[Note], lit: Option<usize>, choose: &Callback<usize>) -> Html {
     let mut heading = "";
-    let fields = props.notes.iter().enumerate().take(MAX_FIELDS).map(|(i, note)| {
-        let choose = props.choose.reform(move |_: MouseEvent| i);
-        let focus = props.choose.reform(move |_: FocusEvent| i);
+    let fields = notes.iter().enumerate().take(MAX_FIELDS).map(|(i, note)| {
+        let hover = choose.reform(move |_: MouseEvent| i);
+        let focus = choose.reform(move |_: FocusEvent| i);
         let parent = meaning::parent(&note.path);
         let begins = props.roomy && parent != heading;
         heading = parent;
         let name = if props.roomy { meaning::leaf(&note.path) } else { note.path.as_str() };
-        let on = props.lit == Some(i);
-        let tabindex = if on || (props.lit.is_none() && i == 0) { "0" } else { "-1" };
+        let on = lit == Some(i);
+        let tabindex = if on || (lit.is_none() && i == 0) { "0" } else { "-1" };
         html! {
             <>
                 if begins { <h4 aria-hidden="true">{ parent }</h4> }
-                <button key={i} id={format!("{}-{i}", props.id)} class={on.then_some("on")} {tabindex} onmouseenter={choose} onfocus={focus}
+                <button key={i} id={format!("{}-{i}", id_of(&props.facts))} class={on.then_some("on")} {tabindex} onmouseenter={hover} onfocus={focus}
                     title={format!("{}, {}: {}", note.path, note.kind, note.value)}>
                     <span class="o">{ format!("{:03x}", note.range.start) }</span><span class="p">{ name }</span><span class="v">{ &note.value }</span>
                 </button>
@@ -170,6 +139,6 @@ fn Fields(props: &FieldsProps) -> Html {
     });
     let fields: Html = fields.collect();
     html! {
-        <div class={classes!("fields", props.roomy.then_some("roomy"))} role="group" aria-label={format!("Fields of the {}", if props.id == "answer" { "response" } else { "request" })} data-roving="vertical">{ fields }</div>
+        <div class={classes!("fields", props.roomy.then_some("roomy"))} role="group" aria-label={format!("Fields of the {}", if props.facts.response { "response" } else { "request" })} data-roving="vertical">{ fields }</div>
     }
 }

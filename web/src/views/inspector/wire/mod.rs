@@ -10,9 +10,11 @@ mod sequence;
 
 use std::rc::Rc;
 
+use bytes::BytesOf;
 use lab_common::id::EventId;
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::trace::{EventKind, FrameFacts, Names};
+pub(crate) use room::Room;
 use yew::prelude::*;
 
 use crate::{
@@ -21,15 +23,13 @@ use crate::{
         pace,
     },
     state::{
-        context::{use_choose, use_click, use_lab},
+        context::{chooses, use_choose, use_lab},
         lab::{Lab, Snapshot},
         model::external_end,
-        ui::UiAction,
+        ui::{UiAction, UiDispatcher},
     },
     views::widgets::chip::Chip,
 };
-use bytes::BytesOf;
-pub(crate) use room::Room;
 
 /// The maximum number of recent protocol messages that the Wire tab lists.
 const LISTED: usize = 40;
@@ -45,7 +45,7 @@ pub(crate) struct WireProps {
 #[component]
 pub(crate) fn Wire(props: &WireProps) -> Html {
     let lab = use_lab();
-    let widen = use_click(|| UiAction::Wide(true));
+    let choose = use_choose();
     let frames = listed(&lab, &props.snapshot);
     let chosen = props.frame.or(frames.last().map(|(id, ..)| *id));
     let Some(chosen) = chosen else {
@@ -66,8 +66,8 @@ pub(crate) fn Wire(props: &WireProps) -> Html {
                     </div>
                     <p class="small mid" style="margin-top:4px">{ format!("{} to {}, sent {}, {} bytes. {}", props.snapshot.view.name(facts.from), props.snapshot.view.name(facts.to), pace::seconds(at), facts.bytes, facts.label) }</p>
                     <div class="strip-row" style="padding:0;margin-top:6px">
-                        { other_half(&lab, &props.snapshot, chosen, &facts) }
-                        <button class="btn low wide-only" onclick={widen} title="Request and response, side by side (X)"><Icon name="widen" class="s" />{ "Side by side" } <Hotkey name="X" /></button>
+                        { other_half(&lab, &choose, &props.snapshot, chosen, &facts) }
+                        <button class="btn low wide-only" onclick={chooses(&choose, UiAction::Wide(true))} title="Request and response, side by side (X)"><Icon name="widen" class="s" />{ "Side by side" } <Hotkey name="X" /></button>
                     </div>
                 </section>
                 { match bytes_of(&lab, chosen, &facts) {
@@ -139,9 +139,8 @@ struct RowProps {
 
 #[component]
 fn Row(props: &RowProps) -> Html {
-    let choose = use_choose();
-    let (id, facts) = (props.id, &props.facts);
-    let onclick = Callback::from(move |_| choose.dispatch(UiAction::Frame(id)));
+    let facts = &props.facts;
+    let onclick = chooses(&use_choose(), UiAction::Frame(props.id));
     html! {
         <button {onclick} aria-current={props.current.then_some("true")} tabindex={if props.current { "0" } else { "-1" }}>
             <svg width="40" height="18" aria-hidden="true"><Chip api_key={facts.api_key} response={facts.response} records={facts.records} x=18.0 y=9.0 /></svg>
@@ -152,31 +151,18 @@ fn Row(props: &RowProps) -> Html {
 
 /// Renders a button that goes from the `chosen` request to its response, or from a response to its request. Renders a
 /// note instead if the other message is not available.
-fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Html {
+fn other_half(lab: &Lab, choose: &UiDispatcher, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Html {
     let pair = pair::of(lab, snapshot, chosen, facts);
     let other = if facts.response { pair.request } else { pair.response };
     match other {
-        Some(half) => html! { <Other id={half.id} response={facts.response} /> },
+        Some(half) => {
+            let label = if facts.response { "Show its request" } else { "Show its response" };
+            html! { <button class="btn low" onclick={chooses(choose, UiAction::Frame(half.id))}>{ label }</button> }
+        }
         None if external_end(facts).is_some() => Html::default(),
         None if facts.response => {
             html! { <p class="small dim">{ "Its request was background traffic: press B to show it." }</p> }
         }
         None => html! { <p class="small dim">{ "No response yet." }</p> },
     }
-}
-
-#[derive(Properties, PartialEq)]
-struct OtherProps {
-    id: EventId,
-    /// Whether the protocol message on display is a response. If so, this button shows the matching request; otherwise
-    /// it shows the matching response.
-    response: bool,
-}
-
-#[component]
-fn Other(props: &OtherProps) -> Html {
-    let choose = use_choose();
-    let id = props.id;
-    let onclick = Callback::from(move |_| choose.dispatch(UiAction::Frame(id)));
-    html! { <button class="btn low" {onclick}>{ if props.response { "Show its request" } else { "Show its response" } }</button> }
 }

@@ -12,13 +12,12 @@ use super::{
     bytes::BytesOf,
     bytes_of, listed,
     pair::{self, PairMessage},
-    sequence::Sequence,
-    title,
+    sequence, title,
 };
 use crate::{
     base::icon::{Hotkey, Icon},
     state::{
-        context::{use_choose, use_click, use_lab},
+        context::{chooses, use_choose, use_click, use_lab},
         lab::{Lab, Snapshot},
         model::external_end,
         ui::{Ui, UiAction},
@@ -54,12 +53,7 @@ pub(crate) fn Room(props: &RoomProps) -> Html {
     let at = frames.iter().position(|(id, _)| Some(*id) == chosen);
     let step = |by: isize| {
         let to = at.and_then(|at| frames.get(at.checked_add_signed(by)?)).map(|(id, _)| *id);
-        let choose = choose.clone();
-        let onclick = Callback::from(move |_| {
-            if let Some(id) = to {
-                choose.dispatch(UiAction::Frame(id));
-            }
-        });
+        let onclick = to.map(|id| chooses(&choose, UiAction::Frame(id)));
         let (label, icon) = if by < 0 { ("Earlier message", "up") } else { ("Later message", "down") };
         html! { <button aria-label={label} title={label} disabled={to.is_none()} {onclick}><Icon name={icon} /></button> }
     };
@@ -93,7 +87,7 @@ fn exchange(lab: &Lab, snapshot: &Snapshot, id: EventId, facts: &FrameFacts) -> 
     }
     html! {
         <>
-            <div class="way"><Sequence pair={pair.clone()} view={snapshot.view.clone()} now={snapshot.now} /></div>
+            <div class="way">{ sequence::diagram(&pair, &snapshot.view, snapshot.now) }</div>
             <div class="halves">
                 { half(lab, pair.request.as_ref(), "The request was background traffic: press B to show it.") }
                 { half(lab, pair.response.as_ref(), "There is no response yet. Press → until it is sent.") }

@@ -1,7 +1,5 @@
 //! A sequence diagram of a request and its response: two lifelines, both messages, and the wait between them.
 
-use std::rc::Rc;
-
 use lab_runtime::{machine::Time, trace::Names, view::ClusterView};
 use yew::prelude::*;
 
@@ -14,37 +12,28 @@ const RIGHT: f64 = 930.0;
 const CLIENT_Y: f64 = 30.0;
 const SERVER_Y: f64 = 72.0;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct SequenceProps {
-    pub pair: Pair,
-    /// The cluster state, used to look up the names of the sender and the receiver.
-    pub view: Rc<ClusterView>,
-    pub now: Time,
-}
-
 /// Renders a sequence diagram of a request and its response. The diagram is not to scale: each send and arrival is
 /// drawn at a fixed position, and labelled with its time.
-#[component]
-pub(crate) fn Sequence(props: &SequenceProps) -> Html {
-    let Pair { request, response } = &props.pair;
+pub(super) fn diagram(pair: &Pair, view: &ClusterView, now: Time) -> Html {
+    let Pair { request, response } = pair;
     let Some(any) = request.as_ref().or(response.as_ref()) else { return Html::default() };
     let (client, server) =
         if any.facts.response { (any.facts.to, any.facts.from) } else { (any.facts.from, any.facts.to) };
     let x = |step: f64| LEFT + (RIGHT - LEFT) * step / 3.0;
     let waited = request.as_ref().zip(response.as_ref()).map(|(q, a)| a.sent_at.ms_since(q.facts.arrives_at));
-    let words = description(&props.pair);
+    let words = description(pair);
     html! {
         <svg class="sequence" viewBox={format!("0 0 {WIDTH} 92")} role="img" aria-label={words}>
-            <text class="t b" x="16" y={(CLIENT_Y + 4.0).to_string()}>{ props.view.name(client) }</text>
-            <text class="t b" x="16" y={(SERVER_Y + 4.0).to_string()}>{ props.view.name(server) }</text>
+            <text class="t b" x="16" y={(CLIENT_Y + 4.0).to_string()}>{ view.name(client) }</text>
+            <text class="t b" x="16" y={(SERVER_Y + 4.0).to_string()}>{ view.name(server) }</text>
             <path class="thin2" d={format!("M{} {CLIENT_Y}H{}M{} {SERVER_Y}H{}", LEFT - 20.0, WIDTH - 16.0, LEFT - 20.0, WIDTH - 16.0)} />
-            if let Some(q) = request { { flight(q, props.now, (x(0.0), CLIENT_Y), (x(1.0), SERVER_Y)) } }
+            if let Some(q) = request { { flight(q, now, (x(0.0), CLIENT_Y), (x(1.0), SERVER_Y)) } }
             if let (Some(_), Some(ms)) = (request, waited) {
                 <rect x={x(1.0).to_string()} y={(SERVER_Y - 8.0).to_string()} width={(x(2.0) - x(1.0)).to_string()} height="16" rx="3" fill="var(--panel)" stroke="var(--rule-2)" />
                 <text class="t to-mid" x={((x(1.0) + x(2.0)) / 2.0).to_string()} y={(SERVER_Y + 4.0).to_string()}>
                     { if ms > 0 { format!("held for {ms} ms") } else { "immediate response".to_string() } }</text>
             }
-            if let Some(a) = response { { flight(a, props.now, (x(2.0), SERVER_Y), (x(3.0), CLIENT_Y)) } }
+            if let Some(a) = response { { flight(a, now, (x(2.0), SERVER_Y), (x(3.0), CLIENT_Y)) } }
             if request.is_some() && response.is_none() {
                 <text class="t d" x={(x(1.0) + 14.0).to_string()} y={(SERVER_Y - 7.0).to_string()}>{ "no response yet" }</text>
             }

@@ -2,11 +2,13 @@
 
 use gloo::timers::callback::Interval;
 use lab_lessons::run::sizing::{Case, FIELDS, Field, Measured, Plan, Report, Trial};
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::{TIGHT, bar};
-use crate::base::icon::Glyph;
+use crate::base::{
+    handlers::{field_value, sets},
+    icon::Glyph,
+};
 
 #[derive(Clone, Debug, PartialEq)]
 enum Test {
@@ -38,17 +40,14 @@ pub(super) fn Calculator(props: &CalculatorProps) -> Html {
         let (value, texts, test) = (texts[index].clone(), texts.clone(), test.setter());
         let oninput = move |event: InputEvent| {
             let mut edited = (*texts).clone();
-            edited[index] = event.target_unchecked_into::<HtmlInputElement>().value();
+            edited[index] = field_value(&event);
             texts.set(edited);
             test.set(Test::Untested);
         };
         let step = if *is_whole { "1" } else { "any" };
         html! { <label><small>{ *label }</small><input class="field" type="number" min={min.to_string()} max={max.to_string()} {step} {value} {oninput} /></label> }
     };
-    let start = {
-        let test = test.clone();
-        move |_: MouseEvent| test.set(if is_running { Test::Untested } else { Test::Running(0, Some(Case::Average)) })
-    };
+    let start = sets(&test, if is_running { Test::Untested } else { Test::Running(0, Some(Case::Average)) });
     let report = if let Test::Ended(Ok(report)) = &*test { Some(report) } else { None };
     html! {
         <div class="sc-sizing is-calculator">
