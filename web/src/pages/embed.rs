@@ -14,7 +14,10 @@ use lab_lessons::{
 use lab_runtime::machine::Time;
 use yew::prelude::*;
 
-use super::frame::{directed::StepPicture, playback::speed_menu};
+use super::frame::{
+    directed::StepPicture,
+    playback::{play_button, speed_menu},
+};
 use crate::{
     base::{
         handlers::{field_number, handler},
@@ -189,13 +192,12 @@ fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html 
         let to = first + (last - first) * field_number(&event) / 100.0;
         lab.send(if has_scheduler { PlaybackCommand::ScrubInClip(to) } else { PlaybackCommand::ScrubStep(to) });
     });
-    let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let clock = tenths(*clock_ms);
     let is_still = start == end;
     html! {
         <section class="ls-playback" aria-label="Timeline">
             <button class="ui-icon" aria-label="Rewind" title="Rewind" disabled={is_still} onclick={rewind}><Glyph name="prev" /></button>
-            <button class="ui-icon ls-play" aria-label={label} title={label} disabled={is_still} onclick={toggle}><Glyph name={glyph} /></button>
+            { play_button(snapshot, is_still, toggle) }
             <div class="ls-slider" style={format!("--at:{percent:.1}%")}>
                 <input type="range" aria-label="Time" aria-valuetext={clock.clone()} min="0" max="100" value={format!("{percent:.0}")} disabled={is_still} {oninput} />
             </div>

@@ -8,9 +8,9 @@ use yew::prelude::*;
 use crate::{
     base::handlers::handler,
     state::{
-        lab::{Command, Lab},
+        lab::{Command, Lab, Snapshot},
         model::RecordId,
-        ui::{UiAction, UiDispatcher},
+        ui::{Ui, UiAction, UiDispatcher},
     },
 };
 
@@ -18,6 +18,19 @@ use crate::{
 pub(crate) struct Handles {
     pub lab: Lab,
     pub choose: UiDispatcher,
+}
+
+/// The properties of a component that needs only the snapshot.
+#[derive(Properties, PartialEq)]
+pub(crate) struct SnapshotProps {
+    pub snapshot: Rc<Snapshot>,
+}
+
+/// The properties of a page or panel, which also depends on what the user has opened.
+#[derive(Properties, PartialEq)]
+pub(crate) struct PageProps {
+    pub snapshot: Rc<Snapshot>,
+    pub ui: Rc<Ui>,
 }
 
 #[hook]

@@ -1,16 +1,13 @@
 //! The Sandbox's tools, in a drawer beside a lesson's picture: protocol messages, the inspector, the timeline and the console.
 
-use std::rc::Rc;
-
 use lab_runtime::trace::{Event, EventKind, Names};
 use yew::prelude::*;
 
 use crate::{
     base::{dom, icon::Glyph, pace},
     state::{
-        context::{chooses, use_choose, use_click, use_lab},
-        lab::Snapshot,
-        ui::{Dialog, Ui, UiAction},
+        context::{PageProps, chooses, use_choose, use_click, use_lab},
+        ui::{Dialog, UiAction},
     },
     views::{
         console::DockBar,
@@ -21,15 +18,9 @@ use crate::{
 
 const MESSAGES: usize = 30;
 
-#[derive(Properties, PartialEq)]
-pub(super) struct InspectProps {
-    pub snapshot: Rc<Snapshot>,
-    pub ui: Rc<Ui>,
-}
-
 #[component]
-pub(super) fn Inspect(props: &InspectProps) -> Html {
-    let (InspectProps { snapshot, ui }, lab, choose) = (props, use_lab(), use_choose());
+pub(super) fn Inspect(props: &PageProps) -> Html {
+    let (PageProps { snapshot, ui }, lab, choose) = (props, use_lab(), use_choose());
     let open = |dialog| chooses(&choose, UiAction::Dialog(Some(dialog)));
     let message = |(index, event): (usize, &Event)| {
         let EventKind::Sent(frame) = &event.kind else { return None };

@@ -20,8 +20,6 @@ mod reply;
 pub(crate) mod snippet;
 mod summary;
 
-use std::rc::Rc;
-
 use lab_lessons::format::scene::Part;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
@@ -31,19 +29,13 @@ use self::{earlier::side, inspect::Inspect, pane::Pane, picker::Picker, playback
 use crate::{
     base::{dom, handlers::handler, route::Section},
     pages::site::SiteHeader,
-    state::{context::use_lab, lab::Snapshot, ui::Ui},
+    state::context::{PageProps, use_lab},
     views::cluster::{ClusterPicture, Controls},
 };
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct FrameProps {
-    pub snapshot: Rc<Snapshot>,
-    pub ui: Rc<Ui>,
-}
-
 #[component]
-pub(crate) fn Frame(props: &FrameProps) -> Html {
-    let (FrameProps { snapshot, ui }, lab) = (props, use_lab());
+pub(crate) fn Frame(props: &PageProps) -> Html {
+    let (PageProps { snapshot, ui }, lab) = (props, use_lab());
     let pointed = use_state_eq(|| None::<Part>);
     let Some(course) = &snapshot.course else { return Html::default() };
     let (step, is_inspecting) = (&course.scene, ui.inspecting && !snapshot.shows_only_metrics());

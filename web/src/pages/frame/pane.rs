@@ -17,10 +17,10 @@ use crate::{
     base::icon::Glyph,
     pages::site::path_place,
     state::{
-        context::{use_choose, use_lab},
+        context::{chooses, sends, use_choose, use_lab},
         lab::{Lab, LessonCommand, OpenLessonView, StepPhase},
         saved,
-        ui::{Dialog, UiAction},
+        ui::{Dialog, UiAction, UiDispatcher},
     },
     views::{
         quiz::{Layout, QuestionForm},
@@ -51,7 +51,6 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
         lab.lesson().is_some_and(|lesson| saved::load().can_test_out(&lesson))
     });
     let choose = use_choose();
-    let open = Callback::from(move |dialog| choose.dispatch(UiAction::Dialog(Some(dialog))));
     let is_locked = course.active.as_ref().is_some_and(|active| !active.is_open() && course.step + 1 < course.steps);
     navigation::use_history(course);
     use_effect_with((course.step, is_locked, body.clone()), |(.., body)| {
@@ -72,7 +71,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                 <nav aria-label="Lessons"><a class="ui-quiet" href={back}><Glyph name="left" />{ section }</a><span>{ place(course) }</span></nav>
                 <h1>{ &course.title }</h1>
                 <navigation::Steps step={course.step} {is_summary} />
-                if has_tools { { tools(&lab, is_new, &open) } }
+                if has_tools { { tools(&lab, is_new, &choose) } }
             </div>
             <div class="ls-prose" ref={body} tabindex="0" role="group" aria-label="Step">
                 if is_summary {
@@ -144,25 +143,24 @@ fn stored_answer(lesson: &Lesson, course: &OpenLessonView, kind: &StepKind) -> H
 }
 
 /// Renders the buttons that restart and share the lesson.
-fn tools(lab: &Lab, is_new: bool, open: &Callback<Dialog>) -> Html {
-    let button = |label: &'static str, glyph: &'static str, onclick: Callback<MouseEvent>| {
+fn tools(lab: &Lab, is_new: bool, choose: &UiDispatcher) -> Html {
+    let button = |label: &'static str, glyph: &'static str, dialog: Dialog| {
+        let onclick = chooses(choose, UiAction::Dialog(Some(dialog)));
         html! { <button class="ui-icon" aria-label={label} title={label} {onclick}><Glyph name={glyph} /></button> }
     };
-    let is_live = lab.is_live();
     html! {
         <span class="ls-tools">
-            if !is_new { { button("Restart", "prev", open.reform(|_| Dialog::RestartLesson)) } }
-            if !is_live { { button("Share", "link", open.reform(|_| Dialog::Share)) } }
+            if !is_new { { button("Restart", "prev", Dialog::RestartLesson) } }
+            if !lab.is_live() { { button("Share", "link", Dialog::Share) } }
         </span>
     }
 }
 
 /// Renders the ways out of a step: testing out of a lesson that has just begun, or replaying the step.
 fn more(lab: &Lab, course: &OpenLessonView, can_test_out: bool) -> Html {
-    let lab = lab.clone();
     html! {
         if course.scene.can_replay {
-            <p class="ls-more"><button class="ui-quiet" onclick={move |_| lab.send(LessonCommand::ReplayStep)}>{ "Replay step" }</button></p>
+            <p class="ls-more"><button class="ui-quiet" onclick={sends(lab, LessonCommand::ReplayStep)}>{ "Replay step" }</button></p>
         } else if can_test_out {
             <p class="ls-more"><a class="ui-quiet" href={format!("#question={}", course.name)}>{ "Know this already? Test out" }</a></p>
         }

@@ -43,9 +43,8 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
     if props.is_covered {
         return html! { <div class="ls-playback"></div> };
     }
-    let button = |label: &'static str, glyph: &'static str, class: &'static str, press: fn(&Lab)| {
-        let lab = lab.clone();
-        html! { <button class={classes!("ui-icon", class)} aria-label={label} title={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /></button> }
+    let button = |label: &'static str, glyph: &'static str, command: PlaybackCommand| {
+        html! { <button class="ui-icon ls-step" aria-label={label} title={label} onclick={sends(&lab, command)}><Glyph name={glyph} /></button> }
     };
     html! {
         <section class="ls-playback" aria-label="Timeline">
@@ -53,9 +52,9 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
                 <span class="ls-live">{ "Live cluster: these are real processes." }{ snapshot.is_animated.then(delay_notice) }</span>
                 { pace_label(snapshot) }
             } else {
-                { button("Previous event", "prev", "ls-step", |lab| lab.send(PlaybackCommand::Step(EventStep::Previous))) }
-                { if snapshot.playing { button("Pause", "pause", "ls-play", |lab| lab.send(PlaybackCommand::Toggle)) } else { button("Play", "play", "ls-play", |lab| lab.send(PlaybackCommand::Toggle)) } }
-                { button("Next event", "next", "ls-step", |lab| lab.send(PlaybackCommand::Step(EventStep::Next))) }
+                { button("Previous event", "prev", PlaybackCommand::Step(EventStep::Previous)) }
+                { play_button(snapshot, false, sends(&lab, PlaybackCommand::Toggle)) }
+                { button("Next event", "next", PlaybackCommand::Step(EventStep::Next)) }
                 { slider(&lab, snapshot, &props.focus) }
                 { pace_label(snapshot) }
                 <span class="ls-clock" title="Simulated time">{ clock(snapshot) }</span>
@@ -66,6 +65,11 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
             }
         </section>
     }
+}
+
+pub(crate) fn play_button(snapshot: &Snapshot, disabled: bool, onclick: Callback<MouseEvent>) -> Html {
+    let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
+    html! { <button class="ui-icon ls-play" aria-label={label} title={label} {disabled} {onclick}><Glyph name={glyph} /></button> }
 }
 
 fn delay_notice() -> String {

@@ -4,7 +4,10 @@ use yew::prelude::*;
 
 use crate::{
     base::icon::Glyph,
-    state::lab::{Lab, LessonCommand, MoveReply, Verdict},
+    state::{
+        context::sends,
+        lab::{Lab, LessonCommand, MoveReply, Verdict},
+    },
     views::widgets::markdown::formatted,
 };
 
@@ -15,10 +18,7 @@ pub(super) fn reply(lab: &Lab, reply: &MoveReply) -> Html {
         Verdict::Wrong => ("is-wrong", "alert", "That did not solve it"),
         Verdict::Lost => ("is-wrong", "alert", "The goal is out of reach"),
     };
-    let button = |label: &'static str, press: fn(&Lab)| {
-        let lab = lab.clone();
-        html! { <button class="ui-quiet" onclick={move |_| press(&lab)}>{ label }</button> }
-    };
+    let button = |label: &'static str, command| html! { <button class="ui-quiet" onclick={sends(lab, command)}>{ label }</button> };
     let changes = match &reply.changes[..] {
         [] if reply.why.is_some() || !reply.can_undo => None,
         [] => Some("No broker or client has reported a change yet.".to_owned()),
@@ -30,8 +30,8 @@ pub(super) fn reply(lab: &Lab, reply: &MoveReply) -> Html {
         <section class={classes!("ls-reply", class)} aria-label="Reply to your move" tabindex="0">
             <header>
                 <h3><Glyph name={glyph} />{ title }</h3>
-                if reply.verdict == Verdict::Lost { { button("Continue anyway", |lab| lab.send(LessonCommand::DismissReview)) } }
-                else if reply.can_undo && reply.verdict != Verdict::Wrong { { button("Undo this move", |lab| lab.send(LessonCommand::UndoMove)) } }
+                if reply.verdict == Verdict::Lost { { button("Continue anyway", LessonCommand::DismissReview) } }
+                else if reply.can_undo && reply.verdict != Verdict::Wrong { { button("Undo this move", LessonCommand::UndoMove) } }
             </header>
             <div role="status">
                 if let Some(changes) = changes { <p>{ changes }</p> }

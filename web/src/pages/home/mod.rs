@@ -5,8 +5,6 @@ mod narration;
 mod stage;
 mod steps;
 
-use std::rc::Rc;
-
 use yew::prelude::*;
 
 use self::narration::Narration;
@@ -20,7 +18,7 @@ use crate::{
         site::{SiteHeader, path_place, real_cluster_address},
     },
     state::{
-        lab::Snapshot,
+        context::SnapshotProps,
         path::{self, Stop},
         saved::{SavedProgress, use_saved_progress},
     },
@@ -37,13 +35,8 @@ const WAYS: [(&str, &str, &str, &str); 3] = [
     (BREAK, "bolt", breaking::TITLE, breaking::OFFER),
 ];
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct HomeProps {
-    pub snapshot: Rc<Snapshot>,
-}
-
 #[component]
-pub(crate) fn Home(props: &HomeProps) -> Html {
+pub(crate) fn Home(props: &SnapshotProps) -> Html {
     html! {
         <div class="ui-site hm-page">
             <SiteHeader section={Section::Home} />

@@ -17,10 +17,10 @@ use super::{
     steps::{self, catching_up},
 };
 use crate::{
-    base::{icon::Glyph, location, route::CAMPAIGN},
+    base::{handlers::handler, icon::Glyph, location, route::CAMPAIGN},
     state::{
-        context::use_lab,
-        lab::{PlaybackCommand, SandboxCommand, Snapshot},
+        context::{SnapshotProps, sends, use_lab},
+        lab::{PlaybackCommand, SandboxCommand},
         model::{self, runs},
         saved::use_saved_progress,
     },
@@ -49,13 +49,8 @@ impl Phase {
     }
 }
 
-#[derive(Properties, PartialEq)]
-pub(super) struct NarrationProps {
-    pub snapshot: Rc<Snapshot>,
-}
-
 #[component]
-pub(super) fn Narration(props: &NarrationProps) -> Html {
+pub(super) fn Narration(props: &SnapshotProps) -> Html {
     let lab = use_lab();
     let saved = use_saved_progress();
     let followed = use_mut_ref(|| None::<Failover>);
@@ -83,17 +78,13 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
         }
     });
 
-    let onact = Callback::from({
-        let lab = lab.clone();
-        let followed = Rc::clone(&followed);
-        move |action: Action| {
-            if phase == Phase::Ended {
-                *followed.borrow_mut() = None;
-            }
-            lab.send(SandboxCommand::ActAndPlay(action.clone()));
+    let onact = handler(&(lab.clone(), Rc::clone(&followed)), move |(lab, followed), action: Action| {
+        if phase == Phase::Ended {
+            *followed.borrow_mut() = None;
         }
+        lab.send(SandboxCommand::ActAndPlay(action));
     });
-    let toggle = Callback::from(move |_: MouseEvent| lab.send(PlaybackCommand::Toggle));
+    let toggle = sends(&lab, PlaybackCommand::Toggle);
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let (course, course_title, _) = next_stop(&saved);
     let failover = followed.borrow();

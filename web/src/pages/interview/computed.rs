@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use super::{InterviewPageProps, bar::Bar, ways_on};
+use super::{bar::Bar, ways_on};
 use crate::{
     base::hooks::use_heading,
     state::{
-        context::{use_click, use_lab},
+        context::{PageProps, sends, use_click, use_lab},
         lab::{InterviewScreen, QuestionCommand, Snapshot},
         ui::{Ui, UiAction},
     },
@@ -20,7 +20,7 @@ use crate::{
 };
 
 #[component]
-pub(super) fn ComputedQuestion(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
+pub(super) fn ComputedQuestion(PageProps { snapshot, ui }: &PageProps) -> Html {
     let lab = use_lab();
     let heading = use_heading();
     let close = use_click(|| UiAction::Inspect(false));
@@ -41,9 +41,7 @@ pub(super) fn ComputedQuestion(InterviewPageProps { snapshot, ui }: &InterviewPa
             </div>
         }
     };
-    let replay = lab.clone();
-    let onreplay = (active.is_judged() && active.has_outcome())
-        .then(|| Callback::from(move |_| replay.send(QuestionCommand::ShowOutcome)));
+    let onreplay = (active.is_judged() && active.has_outcome()).then(|| sends(&lab, QuestionCommand::ShowOutcome));
 
     let kind =
         if scene.is_some() || question.is_some_and(|it| it.source.is_none()) { "Scenario" } else { "Knowledge check" };

@@ -18,19 +18,12 @@ use crate::{
     base::{hooks::use_heading, route::Section},
     pages::{design::exercise_links, site::SiteHeader},
     state::{
-        context::{sends, use_lab},
-        lab::{InterviewCommand, InterviewScreen, InterviewView, Lab, Snapshot},
+        context::{PageProps, sends, use_lab},
+        lab::{InterviewCommand, InterviewScreen, InterviewView, Lab},
         saved::InterviewAttempt,
-        ui::Ui,
     },
     views::{quiz::button, widgets::markdown::formatted},
 };
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct InterviewPageProps {
-    pub snapshot: Rc<Snapshot>,
-    pub ui: Rc<Ui>,
-}
 
 #[derive(Properties, PartialEq)]
 struct ViewProps {
@@ -38,7 +31,7 @@ struct ViewProps {
 }
 
 #[component]
-pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
+pub(crate) fn InterviewPage(PageProps { snapshot, ui }: &PageProps) -> Html {
     let Some(interview) = snapshot.interview.clone() else { return Html::default() };
     // Each question starts with fresh form state.
     let key = format!("{}-{}-{}", interview.attempt.at, interview.attempt.second, interview.attempt.item().is_some());

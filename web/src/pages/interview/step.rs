@@ -4,12 +4,12 @@ use lab_common::text::tenths;
 use lab_lessons::interview::{Turn, answers};
 use yew::prelude::*;
 
-use super::{InterviewPageProps, computed::inspector};
+use super::computed::inspector;
 use crate::{
     base::icon::Glyph,
     pages::frame::directed::StepPicture,
     state::{
-        context::{use_click, use_lab},
+        context::{PageProps, use_click, use_lab},
         lab::{InterviewCommand, PlaybackCommand, StepScene},
         library::use_answers,
         ui::UiAction,
@@ -18,7 +18,7 @@ use crate::{
 };
 
 #[component]
-pub(super) fn RunningStep(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
+pub(super) fn RunningStep(PageProps { snapshot, ui }: &PageProps) -> Html {
     let (lab, close, _) = (use_lab(), use_click(|| UiAction::Inspect(false)), use_answers());
     let Some(interview) = &snapshot.interview else { return Html::default() };
     let (Some(Turn::Open { open }), Some(step)) = (interview.attempt.turn(), &interview.step) else {

@@ -1,7 +1,5 @@
 //! Help, settings, and the list of what is simplified.
 
-use std::rc::Rc;
-
 use lab_runtime::machine::Listener;
 use lab_sim::fidelity;
 use wasm_bindgen::JsCast;
@@ -24,10 +22,9 @@ use crate::{
         site::progress::Progress,
     },
     state::{
-        context::{chooses, use_choose},
-        lab::Snapshot,
+        context::{PageProps, SnapshotProps, chooses, use_choose},
         settings::{Settings, Theme},
-        ui::{Dialog, Ui, UiAction},
+        ui::{Dialog, UiAction},
         words,
     },
     views::{
@@ -36,14 +33,8 @@ use crate::{
     },
 };
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct DialogsProps {
-    pub ui: Rc<Ui>,
-    pub snapshot: Rc<Snapshot>,
-}
-
 #[component]
-pub(crate) fn Dialogs(props: &DialogsProps) -> Html {
+pub(crate) fn Dialogs(props: &PageProps) -> Html {
     let choose = use_choose();
     let panel = use_node_ref();
     let before = use_mut_ref(|| None::<HtmlElement>);
@@ -180,13 +171,8 @@ fn SettingsForm(props: &SettingsProps) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct FidelityProps {
-    snapshot: Rc<Snapshot>,
-}
-
 #[component]
-fn Fidelity(props: &FidelityProps) -> Html {
+fn Fidelity(props: &SnapshotProps) -> Html {
     let view = &props.snapshot.view;
     let live = props.snapshot.live.is_some();
     let difference = |cause: fidelity::Cause, text: &str| html! { <li><b>{ cause.title() }{ ". " }</b>{ text }</li> };

@@ -16,12 +16,11 @@ use crate::{
     },
     state::{
         backend::{Backend, Session},
-        context::use_lab,
+        context::{PageProps, use_lab},
         embedding::{
             Caption, Clip, Content, Embedding, MAX_CAPTION_CHARS, MAX_CAPTIONS, MAX_SECONDS, milliseconds, seconds,
         },
-        lab::{Lab, Snapshot, usual_span},
-        ui::Ui,
+        lab::{Lab, usual_span},
     },
     views::widgets::command::{copy, use_copy_button},
 };
@@ -29,14 +28,8 @@ use crate::{
 /// The height at which the tallest pictures fit into an article's column, in CSS pixels.
 const FRAME_HEIGHT: u32 = 720;
 
-#[derive(Properties, PartialEq)]
-pub(super) struct ShareProps {
-    pub snapshot: Rc<Snapshot>,
-    pub ui: Rc<Ui>,
-}
-
 #[component]
-pub(super) fn ShareForm(props: &ShareProps) -> Html {
+pub(super) fn ShareForm(props: &PageProps) -> Html {
     let lab = use_lab();
     // The cluster may play on behind the dialog.
     let shared = use_memo((), |()| shared(&lab, props));
@@ -47,7 +40,7 @@ pub(super) fn ShareForm(props: &ShareProps) -> Html {
 }
 
 /// Returns the lesson's step if the cluster still follows it, and otherwise the session.
-fn shared(lab: &Lab, ShareProps { snapshot, ui }: &ShareProps) -> Result<SharedProps, String> {
+fn shared(lab: &Lab, PageProps { snapshot, ui }: &PageProps) -> Result<SharedProps, String> {
     let link = lab.cluster(Backend::share)?.trim_start_matches("s=").to_owned();
     let session = Session::from_link(&link).map_err(|error| error.to_string())?;
     let title = snapshot.course.as_ref().map_or("A Kafka cluster", |course| &course.title).to_owned();

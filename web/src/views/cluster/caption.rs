@@ -1,28 +1,21 @@
 //! The line at the top of the Sandbox's drawer, which describes the latest event.
 
-use std::rc::Rc;
-
 use lab_controller::panels::caption::{with_member_names, without_uuids};
 use lab_runtime::trace::{Event, EventKind};
 use yew::prelude::*;
 
 use crate::{
     state::{
-        context::{chooses, sends, use_choose, use_lab},
-        lab::{PlaybackCommand, Snapshot},
+        context::{SnapshotProps, chooses, sends, use_choose, use_lab},
+        lab::PlaybackCommand,
         model,
         ui::UiAction,
     },
     views::widgets::chip::Chip,
 };
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct CaptionProps {
-    pub snapshot: Rc<Snapshot>,
-}
-
 #[component]
-pub(crate) fn Caption(props: &CaptionProps) -> Html {
+pub(crate) fn Caption(props: &SnapshotProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let view = &props.snapshot.view;
     let tells = |event: &Event| event.at >= props.snapshot.acts_from || !event.kind.is_action();

@@ -1,7 +1,5 @@
 //! Two branches side by side: their differences at the same instant, and the events that occurred in only one of them.
 
-use std::rc::Rc;
-
 use lab_common::text::tenths;
 use lab_runtime::{machine::Time, trace::Event as Happened};
 use yew::prelude::*;
@@ -14,18 +12,12 @@ use crate::{
     },
     state::{
         backend::{Branch, MEASURES, Side},
-        context::use_lab,
-        lab::Snapshot,
+        context::{SnapshotProps, use_lab},
     },
 };
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct CompareProps {
-    pub snapshot: Rc<Snapshot>,
-}
-
 #[component]
-pub(crate) fn Compare(props: &CompareProps) -> Html {
+pub(crate) fn Compare(props: &SnapshotProps) -> Html {
     let lab = use_lab();
     let branches = &props.snapshot.branches;
     // Initially compare the current branch with its parent.

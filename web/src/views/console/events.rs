@@ -1,7 +1,5 @@
 //! The list of recent events. Selecting one seeks to it and opens the Why tab.
 
-use std::rc::Rc;
-
 use lab_runtime::trace::Event;
 use yew::prelude::*;
 
@@ -12,21 +10,16 @@ use crate::{
     },
     state::{
         backend::Ability,
-        context::{use_choose, use_lab},
-        lab::{PlaybackCommand, Snapshot},
+        context::{SnapshotProps, use_choose, use_lab},
+        lab::PlaybackCommand,
         ui::UiAction,
     },
 };
 
 const LISTED: usize = 120;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct EventListProps {
-    pub snapshot: Rc<Snapshot>,
-}
-
 #[component]
-pub(crate) fn EventList(props: &EventListProps) -> Html {
+pub(crate) fn EventList(props: &SnapshotProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let query = use_state(String::new);
     let oninput = handler(&query, |query, event: InputEvent| query.set(field_value(&event).trim().to_lowercase()));

@@ -10,8 +10,6 @@ mod storage;
 mod why;
 mod wire;
 
-use std::rc::Rc;
-
 use lab_common::text::capitalize;
 use lab_runtime::trace::Names;
 use why::Why;
@@ -22,23 +20,16 @@ use yew::prelude::*;
 use crate::{
     base::icon::Hotkey,
     state::{
-        context::{chooses, use_choose, use_lab},
-        lab::Snapshot,
-        ui::{Selection, Tab, Ui, UiAction},
+        context::{PageProps, chooses, use_choose, use_lab},
+        ui::{Selection, Tab, UiAction},
     },
     views::charts::Spark,
 };
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct InspectorProps {
-    pub snapshot: Rc<Snapshot>,
-    pub ui: Rc<Ui>,
-}
-
 const TABS: [(Tab, &str); 3] = [(Tab::State, "State"), (Tab::Why, "Why"), (Tab::Wire, "Wire")];
 
 #[component]
-pub(crate) fn Inspector(props: &InspectorProps) -> Html {
+pub(crate) fn Inspector(props: &PageProps) -> Html {
     let lab = use_lab();
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let title = match &ui.selection {

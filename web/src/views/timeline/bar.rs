@@ -1,7 +1,5 @@
 //! The playback controls with their shortcuts, and the playback status.
 
-use std::rc::Rc;
-
 use lab_common::text::tenths;
 use yew::prelude::*;
 
@@ -12,16 +10,11 @@ use crate::{
     },
     state::{
         backend::EventStep,
-        context::{sends, use_lab},
+        context::{SnapshotProps, sends, use_lab},
         lab::{PlaybackCommand, Snapshot},
     },
     views::motion::pace_label,
 };
-
-#[derive(Properties, PartialEq)]
-pub(crate) struct BarProps {
-    pub snapshot: Rc<Snapshot>,
-}
 
 /// Returns the text that screen readers announce for the timeline's slider. It gives the playback position as a time
 /// and as an event number, as in "12.431 seconds, event 214 of 226".
@@ -31,7 +24,7 @@ pub(crate) fn slider_text(s: &Snapshot) -> String {
 }
 
 #[component]
-pub(crate) fn Bar(props: &BarProps) -> Html {
+pub(crate) fn Bar(props: &SnapshotProps) -> Html {
     let lab = use_lab();
     let s = &props.snapshot;
     let live = s.no_rewind.is_some();

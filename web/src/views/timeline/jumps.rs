@@ -3,18 +3,17 @@
 use lab_common::text::tenths;
 use yew::prelude::*;
 
-use super::bar::BarProps;
 use crate::{
     base::icon::Icon,
     state::{
         backend::EventStep,
-        context::{sends, use_lab},
+        context::{SnapshotProps, sends, use_lab},
         lab::PlaybackCommand,
     },
 };
 
 #[component]
-pub(super) fn Jumps(BarProps { snapshot }: &BarProps) -> Html {
+pub(super) fn Jumps(SnapshotProps { snapshot }: &SnapshotProps) -> Html {
     let lab = use_lab();
     let fork = sends(&lab, PlaybackCommand::Fork);
     let jump = |label: &'static str, icon: &'static str, step: EventStep| {

@@ -26,7 +26,7 @@ use crate::{
         pace,
     },
     state::{
-        context::use_lab,
+        context::{SnapshotProps, use_lab},
         lab::{Lab, PlaybackCommand, Snapshot},
         model,
         words::client_names,
@@ -83,15 +83,10 @@ pub(crate) fn Timeline(props: &TimelineProps) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct SliderProps {
-    pub snapshot: Rc<Snapshot>,
-}
-
 /// The slider with which keyboard and screen reader users move the playback position. It ignores mouse and touch input,
 /// because its linear scale does not match the drawn timeline, which handles that input instead.
 #[component]
-pub(crate) fn Slider(props: &SliderProps) -> Html {
+pub(crate) fn Slider(props: &SnapshotProps) -> Html {
     let lab = use_lab();
     let s = &props.snapshot;
     let oninput = Callback::from(move |event: InputEvent| {

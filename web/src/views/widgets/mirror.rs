@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 use crate::{
     state::{
-        context::{chooses, use_choose},
+        context::{SnapshotProps, chooses, use_choose},
         lab::Snapshot,
         model::{self, tiered},
         ui::{Selection, UiAction},
@@ -67,13 +67,8 @@ pub(crate) fn WholeMirror(props: &WholeProps) -> Html {
     html! { <div class="hide">{ brokers(view, &headlines, &props.drawn) }{ groups }{ partitions(&headlines, true) }{ remote_tiers(view) }</div> }
 }
 
-#[derive(Properties, PartialEq)]
-struct GroupsProps {
-    snapshot: Rc<Snapshot>,
-}
-
 #[component]
-fn Groups(props: &GroupsProps) -> Html {
+fn Groups(props: &SnapshotProps) -> Html {
     let groups = use_groups(&props.snapshot);
     let groups = groups.iter().map(|group| {
         labelled(group, html! {

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use lab_common::text::{tenths, thousandths};
 use yew::prelude::*;
 
-use super::super::playback::{Playback, speed_menu};
+use super::super::playback::{Playback, play_button, speed_menu};
 use crate::{
     base::{
         handlers::{field_number, handler},
@@ -61,13 +61,11 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
     // In slow motion, only the milliseconds change. Otherwise it is rounded as the picture's time axis is.
     let is_slow = snapshot.pace.as_ref().is_some_and(|pace| pace.is_slow) || end.ms_since(start) < 1000;
     let elapsed = if is_slow && now > start { thousandths(now.ms_since(start)) } else { tenths(now.ms_since(start)) };
-    let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let is_waiting = view.phase == StepPhase::Ready;
     let is_still = is_waiting || start == end;
-    let toggle = sends(&lab, PlaybackCommand::Toggle);
     html! {
         <section class={classes!("ls-playback", is_waiting.then_some("is-waiting"))} aria-label="Timeline">
-            <button class="ui-icon ls-play" aria-label={label} title={label} disabled={is_still} onclick={toggle}><Glyph name={glyph} /></button>
+            { play_button(snapshot, is_still, sends(&lab, PlaybackCommand::Toggle)) }
             <div class="ls-slider" style={format!("--at:{percent:.1}%")}>
                 { for moments }
                 <input type="range" aria-label="Time" aria-valuetext={pace::seconds(now)} min="0" max="100" step="any" value={format!("{percent:.1}")} disabled={is_still} {oninput} {onkeydown} />

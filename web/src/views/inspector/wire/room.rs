@@ -1,8 +1,6 @@
 //! The wide mode of the Wire tab: a request and its response side by side, in place of the cluster diagram and the
 //! inspector.
 
-use std::rc::Rc;
-
 use lab_common::id::EventId;
 use lab_runtime::trace::{EventKind, FrameFacts, Names};
 use yew::prelude::*;
@@ -17,10 +15,10 @@ use super::{
 use crate::{
     base::icon::{Hotkey, Icon},
     state::{
-        context::{chooses, use_choose, use_click, use_lab},
+        context::{PageProps, chooses, use_choose, use_click, use_lab},
         lab::{Lab, Snapshot},
         model::external_end,
-        ui::{Ui, UiAction},
+        ui::UiAction,
     },
     views::{inspector::Tabs, widgets::chip::Chip},
 };
@@ -28,14 +26,8 @@ use crate::{
 /// The number of bytes per row of the hex dump when a request and its response are shown side by side.
 const ROW: usize = 16;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct RoomProps {
-    pub snapshot: Rc<Snapshot>,
-    pub ui: Rc<Ui>,
-}
-
 #[component]
-pub(crate) fn Room(props: &RoomProps) -> Html {
+pub(crate) fn Room(props: &PageProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let back = use_click(|| UiAction::Wide(false));
     let snapshot = &props.snapshot;
