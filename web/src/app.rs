@@ -270,7 +270,7 @@ fn use_ui(snapshot: &Snapshot, lab: &Lab, followed: Option<TopicPartition>) -> U
         }
     });
     // The focused partition may not exist in a newly connected cluster or on another branch.
-    let gone = !model::headlines(&snapshot.view).iter().any(|h| h.partition.name == ui.partition);
+    let gone = model::headline(&snapshot.view, &ui.partition).is_none();
     use_effect_with((gone, first, ui.dispatcher()), |(gone, first, choose)| {
         if let (true, Some(first)) = (gone, first) {
             choose.dispatch(UiAction::Large(first.clone()));

@@ -13,7 +13,10 @@ use std::collections::BTreeMap;
 
 use lab_common::{order::Order, sorted::SortedMap};
 use lab_runtime::machine::Time;
-use lab_sim::goal::Expr;
+use lab_sim::{
+    goal::Expr,
+    sim::{Scenario, World},
+};
 
 use self::former::FormerLesson;
 pub(crate) use self::{
@@ -189,7 +192,19 @@ pub struct Pinned {
     pub said: String,
 }
 
+impl Step {
+    /// Returns the key of the step's section in the lesson's text.
+    pub fn key(&self) -> String {
+        format!("step.{}", self.name)
+    }
+}
+
 impl Template {
+    /// Returns the key of the question's section in the lesson's text.
+    pub fn key(&self) -> String {
+        format!("quiz.{}", self.name)
+    }
+
     /// Whether the answer is computed, and one case of it was verified on Apache Kafka.
     pub(crate) fn is_pinned(&self) -> bool {
         matches!(&self.answered_by, AnsweredBy::Kafka(case) if !case.right.is_empty())
@@ -225,6 +240,14 @@ impl Lesson {
     /// the lesson uses the older format, which names no scenes.
     pub fn has_scenes(&self) -> bool {
         self.steps.iter().any(|step| step.scene.is_some())
+    }
+
+    /// Simulates `scenario` up to the time at which the lesson begins, without the invariant checkers.
+    pub(crate) fn begin(&self, scenario: Scenario, seed: u64) -> World {
+        let mut world = World::new(scenario, seed);
+        world.set_checking(false);
+        world.run_until(self.begins_at);
+        world
     }
 
     pub fn quiz(&self, name: &str) -> Option<&Template> {

@@ -10,7 +10,7 @@ mod selection;
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_common::order::Order;
-use lab_sim::sim::{Scenario, Session, World};
+use lab_sim::sim::{Scenario, Session};
 use serde::{Deserialize, Serialize};
 
 pub use self::selection::{question_count, select};
@@ -110,7 +110,7 @@ pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
     {
         return false;
     }
-    let key = format!("quiz.{}", template.name);
+    let key = template.key();
     let mut options = lesson.words.items(&key).iter().filter_map(|item| item.split('|').next());
     let has_values = quiz::stem(&lesson.words, &key).contains('{') || options.any(|option| option.contains('{'));
     let has_premise = template.lines.iter().any(|line| line.strip_prefix("mark ") == Some(fork::PREMISE_MARK));
@@ -198,9 +198,7 @@ pub(crate) fn follow_key(quiz: &str) -> String {
 /// The returned `Session` replays that run. The `Progress` holds the lesson's variables and the run's observations.
 /// Fails if the question's scenario is invalid or the lesson's solution script cannot be run.
 pub fn prepare(lesson: &Lesson, item: &Item) -> Result<(Session, Progress), String> {
-    let mut world = World::new(Scenario::parse(&item.scenario)?, item.seed);
-    world.set_checking(false);
-    world.run_until(lesson.begins_at);
+    let mut world = lesson.begin(Scenario::parse(&item.scenario)?, item.seed);
     if lesson.name == cluster_quiz::NAME {
         cluster_quiz::chain::advance(lesson, item, &mut world)?;
     }
@@ -227,6 +225,7 @@ pub fn prepare(lesson: &Lesson, item: &Item) -> Result<(Session, Progress), Stri
 #[cfg(test)]
 mod tests {
     use lab_common::sorted::SortedSet;
+    use lab_sim::sim::World;
 
     use super::*;
     use crate::course::library::lessons;

@@ -50,7 +50,7 @@ pub fn cause(
     let variables = quiz::generate_variables(template, facts, before, &mut rng).ok()?;
     let fork = Fork { template, variables: &variables, world };
     let (at, events) = fork.turning_point()?;
-    let words = variables.fill(&quiz::stem(&lesson.words, &format!("quiz.{}", template.name)));
+    let words = variables.fill(&quiz::stem(&lesson.words, &template.key()));
     let (decided, others) = candidates(events, at, &words)?;
     let names = world.view();
     let offer = |event: &Event, right: bool, why: &str| AnswerOption {

@@ -165,7 +165,7 @@ pub(crate) fn compose(
     after: &Evidence,
     rng: &mut fastrand::Rng,
 ) -> Result<Question, QuestionError> {
-    let key = format!("quiz.{}", template.name);
+    let key = template.key();
     let mut offers = offers(lesson, template, variables, before, after)?;
     let mut texts = SortedSet::new();
     offers.retain(|offer| texts.insert(offer.text.clone()));
@@ -230,7 +230,7 @@ fn offers(
     before: &Evidence,
     after: &Evidence,
 ) -> Result<Vec<AnswerOption>, QuestionError> {
-    let key = format!("quiz.{}", template.name);
+    let key = template.key();
     let value_of = |expr: &Expr, of: &Evidence| expr.eval(&variables.scope(of)).map_err(|error| error.to_string());
     let offer = |name: &str, value: Option<&Value>, right: bool| offer(lesson, &key, name, variables, value, right);
     let right_value = template.answer.as_ref().map(|answer| value_of(answer, after)).transpose()?;

@@ -3,15 +3,14 @@
 //! differences are shown to the learner.
 
 use lab_runtime::machine::Time;
-use lab_sim::sim::{Scenario, Session, World};
+use lab_sim::sim::{Scenario, Session};
 
 use crate::{
     format::{
         fill::Variables,
         model::{Lesson, Template},
     },
-    interview,
-    interview::item,
+    interview::{self, item},
     questions::quiz::{Question, Reveal},
     run::progress::Progress,
 };
@@ -63,9 +62,7 @@ pub fn stand_in(lesson: &Lesson, template: &Template, facts: &Variables) -> Resu
 }
 
 fn differences(lesson: &Lesson, seed: u64, facts: &Variables) -> Result<Vec<Difference>, String> {
-    let mut world = World::new(Scenario::parse(&lesson.scenario)?, seed);
-    world.set_checking(false);
-    world.run_until(lesson.begins_at);
+    let world = lesson.begin(Scenario::parse(&lesson.scenario)?, seed);
     let simulated = Progress::begin(lesson, &world.view()).facts;
     let differs = |(name, value): (&String, &lab_sim::goal::Value)| {
         let real = facts.0.get(name)?;
@@ -108,6 +105,8 @@ impl StandIn {
 
 #[cfg(test)]
 mod tests {
+    use lab_sim::sim::World;
+
     use super::*;
     use crate::questions::quiz;
 

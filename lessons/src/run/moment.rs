@@ -1,13 +1,16 @@
 //! Recreates the cluster's state at the start of a step, for links into the middle of a lesson.
 
-use lab_sim::sim::{Scenario, Session, World};
+use lab_sim::sim::{Scenario, Session};
 
 use crate::{
     format::{
         model::{Lesson, step_lines},
         scene::SceneStep,
     },
-    run::{fork, fork::Reveal, progress::Progress},
+    run::{
+        fork::{self, Reveal},
+        progress::Progress,
+    },
 };
 
 impl Lesson {
@@ -20,9 +23,7 @@ impl Lesson {
     pub fn session_before(&self, step: &str) -> Result<Session, String> {
         let index = self.steps.iter().position(|it| it.name == step);
         let index = index.ok_or_else(|| format!("the lesson has no step {step:?}"))?;
-        let mut world = World::new(Scenario::parse(&self.scenario)?, self.seed);
-        world.set_checking(false);
-        world.run_until(self.begins_at);
+        let mut world = self.begin(Scenario::parse(&self.scenario)?, self.seed);
         let mut progress = Progress::begin(self, &world.view());
         let earlier = self.steps[..index].iter().filter(|step| !step.scene.as_ref().is_some_and(SceneStep::has_alert));
         for line in earlier.flat_map(step_lines) {

@@ -53,7 +53,7 @@ impl Lesson {
 
     /// Returns the `- reply:` line that follows the offer with this index in the step's text.
     pub fn offer_reply(&self, step: &Step, offer: usize) -> Option<&str> {
-        let items = self.words.items(&format!("step.{}", step.name));
+        let items = self.words.items(&step.key());
         let (at, _) = items.iter().enumerate().filter(|(_, item)| item.starts_with("offer: ")).nth(offer)?;
         items.get(at + 1)?.strip_prefix("reply: ")
     }
@@ -66,7 +66,7 @@ impl Progress {
         let (step, variables) = (lesson.steps.get(self.step)?, self.variables(lesson));
         let clauses = step.done.as_ref()?.clauses();
         let clause = clauses.iter().position(|clause| !self.facts.holds(clause, &self.evidence));
-        let text = clause.and_then(|clause| lesson.words.labels(&format!("step.{}", step.name), "unmet").nth(clause));
+        let text = clause.and_then(|clause| lesson.words.labels(&step.key(), "unmet").nth(clause));
         if let Some(text) = text {
             return Some(variables.fill_known_sentences(text));
         }
@@ -106,7 +106,7 @@ impl Progress {
         let unmet_after = forked.progress.unmet_clauses(lesson);
         lasting.retain(|clause| unmet_after.contains(clause));
         let clause = *lasting.iter().find(|clause| !unmet_before.contains(clause)).or(lasting.first())?;
-        let key = format!("step.{}", lesson.steps[self.step].name);
+        let key = lesson.steps[self.step].key();
         let text = lesson.words.labels(&key, "unmet").nth(clause)?;
         Some(self.variables(lesson).fill_known_sentences(text)).filter(|text| !text.is_empty())
     }

@@ -94,9 +94,7 @@ impl WhatIf {
             Some(setting) => format!("{},{setting}", lesson.scenario),
             None => lesson.scenario.clone(),
         };
-        let mut world = World::new(Scenario::parse(&scenario)?, seed);
-        world.set_checking(false);
-        world.run_until(lesson.begins_at);
+        let mut world = lesson.begin(Scenario::parse(&scenario)?, seed);
         let mut progress = Progress::begin(lesson, &world.view());
         let facts = progress.facts.clone();
         let mut peaks: Vec<Option<i64>> = vec![None; self.figures.len()];

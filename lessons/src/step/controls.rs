@@ -31,7 +31,7 @@ pub fn controls(
     let mut all =
         Vec::from_iter(button_row.map(|row| StepControl { control: button(row, label), knob: None, choice: None }));
 
-    for (index, knob) in spec.play.iter().flat_map(|play| &play.knobs).enumerate() {
+    for (index, knob) in spec.knobs().iter().enumerate() {
         let Some(row) = knob.row(&knob.start, variables) else { continue };
         let mut add =
             |control: Control, choice: Option<Value>| all.push(StepControl { control, knob: Some(index), choice });

@@ -204,9 +204,14 @@ impl StepSpec {
         !self.prepare.is_empty()
     }
 
+    /// Returns the knobs of a free step. Any other step has none.
+    pub fn knobs(&self) -> &[Knob] {
+        self.play.as_ref().map_or(&[], |play| &play.knobs)
+    }
+
     /// Returns the values with which the knobs of a free step begin.
     pub fn starting_knobs(&self) -> Vec<Value> {
-        self.play.iter().flat_map(|play| &play.knobs).map(|knob| knob.start.clone()).collect()
+        self.knobs().iter().map(|knob| knob.start.clone()).collect()
     }
 }
 

@@ -67,9 +67,7 @@ pub fn runs_up_to(lesson: &Lesson, step: usize, runs: &mut Vec<Rc<StepRun>>) -> 
 
 impl Moment {
     pub(super) fn at_start(lesson: &Lesson, scenario: &str) -> Result<(Self, Rc<ClusterView>), String> {
-        let mut world = World::new(Scenario::parse(scenario)?, lesson.seed);
-        world.set_checking(false);
-        world.run_until(lesson.begins_at);
+        let world = lesson.begin(Scenario::parse(scenario)?, lesson.seed);
         let view = world.view();
         Ok((Self { progress: Progress::begin(lesson, &view), world }, Rc::new(view)))
     }

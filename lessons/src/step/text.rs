@@ -51,7 +51,7 @@ pub(super) fn with_event(variables: &Variables, event: &Fact) -> Variables {
 
 impl<'a> Captions<'a> {
     pub fn of(lesson: &'a Lesson, step: usize) -> Self {
-        Self { words: &lesson.words, key: format!("step.{}", lesson.steps[step].name) }
+        Self { words: &lesson.words, key: lesson.steps[step].key() }
     }
 
     /// Returns the key of the section that follows the step's text once it has played.

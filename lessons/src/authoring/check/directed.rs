@@ -35,7 +35,7 @@ impl Check<'_> {
         let mut runs = Vec::new();
         for (index, step) in lesson.steps.iter().enumerate() {
             let Some(spec) = step::of(step) else { return };
-            let key = format!("step.{}", step.name);
+            let key = step.key();
             if let Err(why) = step::runs_up_to(lesson, index, &mut runs) {
                 return self.report(&key, "", why, "fix the step's lines");
             }
@@ -116,7 +116,7 @@ impl Check<'_> {
         if run.plan.control(lesson).is_some_and(|id| after.rows.iter().all(|row| row.id != id)) {
             problems.push("`control` names a row that is not drawn".into());
         }
-        for knob in spec.play.iter().flat_map(|play| &play.knobs) {
+        for knob in spec.knobs() {
             problems.extend(knobs::place_problem(knob, &run.plan.opening.variables, &before));
         }
         let notes: Vec<_> = after.rows.iter().flat_map(|row| &row.notes).filter(|note| note.is_due).collect();

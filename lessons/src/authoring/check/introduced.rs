@@ -79,7 +79,7 @@ impl Reading {
         // A scene lesson shows its goals only at the end.
         let goals_after = if lesson.has_scenes() && !lesson.boss { lesson.steps.len() } else { 1 };
         for (i, step) in lesson.steps.iter().enumerate() {
-            let key = format!("step.{}", step.name);
+            let key = step.key();
             self.text(&key, words.heading(&key), true);
             words.paragraphs(&key).iter().chain(words.items(&key)).for_each(|text| self.text(&key, text, true));
             let after = format!("{key}.after");

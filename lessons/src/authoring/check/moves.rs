@@ -2,7 +2,7 @@
 //! and every prediction must have evidence.
 
 use lab_common::random;
-use lab_sim::sim::{Scenario, World};
+use lab_sim::sim::Scenario;
 
 use super::Check;
 use crate::{
@@ -28,9 +28,7 @@ impl Check<'_> {
         if !lesson.has_scenes() || crate::step::is_directed(lesson) {
             return;
         }
-        let mut world = World::new(scenario, lesson.seed);
-        world.set_checking(false);
-        world.run_until(lesson.begins_at);
+        let world = lesson.begin(scenario, lesson.seed);
         let mut run = ForkedLesson::new(lesson, &Progress::begin(lesson, &world.view()), &world);
         let mut rng = fastrand::Rng::with_seed(lesson.seed);
         for step in &lesson.steps {
@@ -71,7 +69,7 @@ impl Check<'_> {
     }
 
     fn offer(&mut self, run: &ForkedLesson<'_>, step: &Step, index: usize) {
-        let (offer, key) = (&step.offer[index], format!("step.{}", step.name));
+        let (offer, key) = (&step.offer[index], step.key());
         let has_reply = self.lesson.offer_reply(step, index).is_some();
         let outlook = self.play(run, step, offer, has_reply);
         if outlook == Outlook::Lost && step.scene.as_ref().is_some_and(|scene| scene.lines.join("; ") == *offer) {
@@ -89,7 +87,7 @@ impl Check<'_> {
 
     /// Makes a move on a copy of `run`, checks the reply, and returns the outlook.
     fn play(&mut self, run: &ForkedLesson<'_>, step: &Step, lines: &str, has_reply: bool) -> Outlook {
-        let (lesson, key, mut run) = (self.lesson, format!("step.{}", step.name), run.clone());
+        let (lesson, key, mut run) = (self.lesson, step.key(), run.clone());
         let (mut changes, seen) = (Changes::since(run.world.now(), None), run.world.events().len());
         crate::format::line::split(lines).chain([FIRST_REPLY]).for_each(|line| _ = run.run(line));
         changes.observe(run.world.events_since(seen));

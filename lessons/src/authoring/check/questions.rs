@@ -1,7 +1,7 @@
 //! Checks that each question has a computable answer whenever it can be asked, and that the answer matches Kafka's.
 
 use lab_common::random;
-use lab_sim::sim::{Scenario, World};
+use lab_sim::sim::Scenario;
 
 use super::{
     Check,
@@ -14,8 +14,7 @@ use crate::{
         model::{AnsweredBy, Template},
     },
     questions::{
-        quiz,
-        quiz::{Question, QuestionError},
+        quiz::{self, Question, QuestionError},
         reply::Kind,
     },
     run::progress::Progress,
@@ -46,9 +45,7 @@ impl Check<'_> {
         options.dedup();
         for option in options {
             let Ok(scenario) = Scenario::parse(&format!("{},{option}", lesson.scenario)) else { continue };
-            let mut world = World::new(scenario, seed);
-            world.set_checking(false);
-            world.run_until(lesson.begins_at);
+            let world = lesson.begin(scenario, seed);
             let progress = Progress::begin(lesson, &world.view());
             let mut moments = Moments::new(lesson, &progress, seed, self.moments / 4);
             moments.start_path("idle run");
@@ -88,12 +85,7 @@ impl Check<'_> {
         let again = |t: &&Template| t.follow.is_some() && !self.differing.contains(&t.name);
         for template in lesson.quizzes.iter().filter(again).collect::<Vec<_>>() {
             let problem = "the follow-up has the same text and answer as the question on every seed";
-            self.report(
-                &format!("quiz.{}", template.name),
-                "",
-                problem,
-                "change the setting in `follow`, or remove `follow`",
-            );
+            self.report(&template.key(), "", problem, "change the setting in `follow`, or remove `follow`");
         }
     }
 
@@ -102,9 +94,7 @@ impl Check<'_> {
     /// lesson, so it skips questions asked at the end.
     pub(super) fn search_pinned_cases(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
-        let mut world = World::new(scenario, seed);
-        world.set_checking(false);
-        world.run_until(lesson.begins_at);
+        let world = lesson.begin(scenario, seed);
         let progress = Progress::begin(lesson, &world.view());
         let begin = Moment { when: "at the beginning".into(), world, progress };
         let open =
@@ -123,7 +113,7 @@ impl Check<'_> {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
             let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
             let when = format!("{cluster}, {}", home.when);
-            self.report(&format!("quiz.{}", template.name), &when, problem, "change its `when` or `at`");
+            self.report(&template.key(), &when, problem, "change its `when` or `at`");
         }
     }
 
@@ -150,12 +140,7 @@ impl Check<'_> {
             }
             Err(QuestionError::NotNow(why)) => return Err(why),
             Err(QuestionError::Unclear(why)) => {
-                self.report(
-                    &format!("quiz.{}", template.name),
-                    &when,
-                    why,
-                    "fix the question, or restrict it with `when`",
-                );
+                self.report(&template.key(), &when, why, "fix the question, or restrict it with `when`");
             }
         }
         self.asked += 1;
@@ -165,7 +150,7 @@ impl Check<'_> {
     /// Checks that grading accepts the question's correct answer and rejects each of its sample wrong answers. `when`
     /// describes the seed and simulation state for error messages.
     fn check_grading(&mut self, template: &Template, question: &Question, when: &str) {
-        let key = format!("quiz.{}", template.name);
+        let key = template.key();
         if !question.is_right(&question.right()) {
             self.report(
                 &key,
@@ -189,7 +174,7 @@ impl Check<'_> {
         variables: &Variables,
         when: &str,
     ) {
-        let key = format!("quiz.{}", template.name);
+        let key = template.key();
         let AnsweredBy::Kafka(pinned) = &template.answered_by else { return };
         if !variables.holds(&pinned.is_where, &progress.evidence) {
             return;
@@ -228,7 +213,7 @@ impl Check<'_> {
             if self.pinned[i] == 0 && template.is_pinned() {
                 let problem = format!("the pinned case did not occur on any of {seeds} seeds");
                 let cure = "broaden its `where` condition, or use more seeds";
-                self.report(&format!("quiz.{}", template.name), "", problem, cure);
+                self.report(&template.key(), "", problem, cure);
             }
         }
     }

@@ -30,9 +30,7 @@ const IDLE: &str = "wait 30s";
 impl Check<'_> {
     pub(super) fn seed(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
-        let mut world = World::new(scenario, seed);
-        world.set_checking(false);
-        world.run_until(lesson.begins_at);
+        let world = lesson.begin(scenario, seed);
         let mut progress = Progress::begin(lesson, &world.view());
         let on = format!("seed {seed}");
         for (name, _) in &lesson.facts {

@@ -54,7 +54,7 @@ pub(super) fn fit(
     let (waits, awaited) = waits::find(run, samples, &instants, &pulses);
 
     // Time passes evenly where it is an axis of the picture, or where the learner chooses a moment.
-    let mut knobs = run.plan.opening.spec(lesson).play.iter().flat_map(|play| &play.knobs);
+    let mut knobs = run.plan.opening.spec(lesson).knobs().iter();
     let mut pacing =
         Pacing { waits, has_time_axis: run.plan.has_time_axis(), has_moment: knobs.any(Knob::is_moment), haste: 1.0 };
     let wanted_ms: f64 = instants.array_windows().map(|[from, to]| pacing.screen_ms(*from, *to)).sum();

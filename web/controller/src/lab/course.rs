@@ -446,7 +446,7 @@ impl OpenLesson {
 
     fn is_missed(&self, step: usize) -> bool {
         let step = &self.lesson.steps[step];
-        let key = if let StepKind::Predict(quiz) = &step.kind { quiz.clone() } else { format!("step.{}", step.name) };
+        let key = if let StepKind::Predict(quiz) = &step.kind { quiz.clone() } else { step.key() };
         self.progress.evidence.learner.answers.get(&key).is_some_and(|(_, is_right)| !is_right)
     }
 

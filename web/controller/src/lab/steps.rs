@@ -182,7 +182,7 @@ impl OpenLesson {
     /// Returns the step's offers as (index, label), except those that use a variable without a value. They are shuffled.
     fn offers(&self, variables: &Variables) -> Vec<(usize, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
-        let key = format!("step.{}", step.name);
+        let key = step.key();
         let labels = self.lesson.words.items(&key).iter();
         let offers = labels
             .filter_map(|item| item.strip_prefix(if step.scene.is_some() { "offer: " } else { "" }))

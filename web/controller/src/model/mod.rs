@@ -20,7 +20,10 @@ pub mod tiered;
 mod transaction;
 
 pub use lab_common::text::count;
-use lab_common::{id::NodeId, text::plural};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    text::plural,
+};
 pub use lab_diagnosis::cluster::{
     brokers, controllers, headlines, is_down, is_internal, is_internal_topic, list, runs,
 };
@@ -41,6 +44,10 @@ pub use self::{
     transaction::{phase_label, state_label, transactional_label},
 };
 pub(crate) use self::{pending::needs_time, seen::is_seen};
+
+pub fn headline(view: &ClusterView, name: &TopicPartition) -> Option<Headline> {
+    headlines(view).into_iter().find(|it| it.partition.name == *name)
+}
 
 /// Whether the active controller has fenced this broker.
 pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {

@@ -133,7 +133,7 @@ pub fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'
 
 fn isr(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Chart {
     let mut isr = Readings::of(events, partition).isr;
-    let headline = model::headlines(past.view).into_iter().find(|h| h.partition.name == *partition);
+    let headline = model::headline(past.view, partition);
     if let (true, Some(h)) = (isr.is_empty(), &headline) {
         let before = past.after.iter().find_map(|event| match &event.kind {
             EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => {

@@ -65,8 +65,7 @@ impl Primary {
     fn of(props: &ActionProps, lesson: &Lesson, is_live: bool) -> Self {
         let course = &props.course;
         let (Some(step), scene) = (lesson.steps.get(course.step), &course.scene) else { return Self::Next };
-        let label =
-            || lesson.words.label(&format!("step.{}", step.name), "button").map(|label| course.variables.fill(label));
+        let label = || lesson.words.label(&step.key(), "button").map(|label| course.variables.fill(label));
         let open = course.active.as_ref().filter(|active| active.is_open() && active.question.is_ok());
         let is_watching = course.active.as_ref().is_some_and(|active| active.is_watching());
         let setback = scene
@@ -179,7 +178,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let verdict = course.scene.reply.as_ref().map(|reply| reply.verdict);
     use_focus_when_lost(&button, (course.step, phase, verdict, course.active.as_ref().map(ActiveQuestion::is_open)));
     let Some(lesson) = lab.lesson() else { return Html::default() };
-    let key = lesson.steps.get(course.step).map(|step| format!("step.{}", step.name)).unwrap_or_default();
+    let key = lesson.steps.get(course.step).map(|step| step.key()).unwrap_or_default();
     let text = |label| {
         lesson
             .words

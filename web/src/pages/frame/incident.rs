@@ -11,7 +11,7 @@ use crate::{
 
 pub(super) fn task(lab: &Lab, lesson: &Lesson, course: &OpenLessonView) -> Html {
     let step = lesson.steps.get(course.step);
-    let instruction = step.and_then(|step| lesson.words.label(&format!("step.{}", step.name), "instruction"));
+    let instruction = step.and_then(|step| lesson.words.label(&step.key(), "instruction"));
     html! {
         <section class="ls-task" aria-label="Task" tabindex="-1">
             { course.scene.reply.as_ref().map(|it| reply(lab, it)) }

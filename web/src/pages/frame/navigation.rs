@@ -17,7 +17,7 @@ use crate::state::{
 
 /// Returns a step's number, with its heading unless that needs the step's own values.
 pub(super) fn step_name(lesson: &Lesson, step: usize) -> String {
-    let heading = markdown::plain(lesson.words.heading(&format!("step.{}", lesson.steps[step].name)));
+    let heading = markdown::plain(lesson.words.heading(&lesson.steps[step].key()));
     if heading.contains('{') { format!("Step {}", step + 1) } else { format!("Step {}: {heading}", step + 1) }
 }
 

@@ -103,8 +103,7 @@ pub(super) fn place(course: &OpenLessonView) -> String {
 
 fn step(lesson: &Lesson, course: &OpenLessonView, pointed: Option<&Part>) -> Html {
     let Some(step) = lesson.steps.get(course.step) else { return Html::default() };
-    let (key, words, mut prose) =
-        (format!("step.{}", step.name), &lesson.words, Prose::new(course, &course.variables, pointed));
+    let (key, words, mut prose) = (step.key(), &lesson.words, Prose::new(course, &course.variables, pointed));
     let is_done = course.scene.phase == StepPhase::Done;
     let aside = words.label(&key, "aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
     if let Some(active) = course.active.as_ref().filter(|active| active.watch.is_some()) {

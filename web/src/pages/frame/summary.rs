@@ -45,7 +45,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
         return html! { <><h2>{ "Not finished yet" }</h2><p>{ "This run has missed a goal. Go back and replay a step, or restart the lesson." }</p></> };
     }
     let (words, mut prose) = (&lesson.words, Prose::new(course, &course.variables, None));
-    let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
+    let key = lesson.steps.last().map(|step| step.key()).unwrap_or_default();
     let heading =
         if course.is_incident { "Incident solved".into() } else { course.variables.fill(words.heading(&key)) };
     let ending = if lesson.has_scenes() { "takeaway" } else { "done" };
@@ -104,7 +104,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
 /// Renders the learner's own successful try with its way into the Sandbox, and the steps with a wrong answer.
 fn results(lab: &Lab, lesson: &Lesson, course: &OpenLessonView, view: &DirectedView) -> Html {
     let missed = |&step: &usize| {
-        html! { <button class="ui-quiet" onclick={sends(&lab, LessonCommand::GoToStep(step))}>{ step_name(lesson, step) }</button> }
+        html! { <button class="ui-quiet" onclick={sends(lab, LessonCommand::GoToStep(step))}>{ step_name(lesson, step) }</button> }
     };
     html! {
         <>

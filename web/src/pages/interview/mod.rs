@@ -145,7 +145,7 @@ fn ways_on(lab: &Lab, attempt: &InterviewAttempt) -> Html {
     let main = |label, wants_follow_up| {
         button(lab, label, true, move |lab| lab.send(InterviewCommand::NextQuestion { wants_follow_up }))
     };
-    let skip = sends(&lab, InterviewCommand::NextQuestion { wants_follow_up: false });
+    let skip = sends(lab, InterviewCommand::NextQuestion { wants_follow_up: false });
     html! {
         if attempt.outcome().is_none() {
             <button type="button" class="ui-quiet" onclick={skip}>{ "Skip question" }</button>

@@ -38,19 +38,16 @@ pub(crate) fn Dialogs(props: &PageProps) -> Html {
     let choose = use_choose();
     let panel = use_node_ref();
     let before = use_mut_ref(|| None::<HtmlElement>);
-    {
-        let panel = panel.clone();
-        use_effect_with(props.ui.dialog, move |_| {
-            let active = || web_sys::window()?.document()?.active_element()?.dyn_into::<HtmlElement>().ok();
-            if let Some(panel) = panel.cast::<HtmlElement>() {
-                before.borrow_mut().get_or_insert_with(|| active().unwrap_or_else(|| panel.clone()));
-                let _ = panel.focus();
-            } else if let Some(before) = before.borrow_mut().take() {
-                // The dialog closed, so restore the previous focus.
-                let _ = before.focus();
-            }
-        });
-    }
+    use_effect_with((props.ui.dialog, panel.clone()), move |(_, panel)| {
+        let active = || web_sys::window()?.document()?.active_element()?.dyn_into::<HtmlElement>().ok();
+        if let Some(panel) = panel.cast::<HtmlElement>() {
+            before.borrow_mut().get_or_insert_with(|| active().unwrap_or_else(|| panel.clone()));
+            let _ = panel.focus();
+        } else if let Some(before) = before.borrow_mut().take() {
+            // The dialog closed, so restore the previous focus.
+            let _ = before.focus();
+        }
+    });
     let ontab = handler(&panel, |panel, event| trap_focus(&event, panel));
     let Some(dialog) = props.ui.dialog else { return Html::default() };
     let close = chooses(&choose, UiAction::Dialog(None));

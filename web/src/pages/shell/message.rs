@@ -15,17 +15,14 @@ pub(crate) struct MessageProps {
 pub(crate) fn Message(props: &MessageProps) -> Html {
     let Notification { text, is_problem, link, suggestion } = &props.notification;
     let shown = use_node_ref();
-    {
-        let shown = shown.clone();
-        use_effect_with(link.clone(), move |_| {
-            // Select the link, so that the browser's own copy command works immediately.
-            let Some(shown) = shown.cast::<HtmlElement>() else { return };
-            let _ = shown.focus();
-            if let Ok(Some(selection)) = gloo::utils::window().get_selection() {
-                let _ = selection.select_all_children(&shown);
-            }
-        });
-    }
+    use_effect_with((link.clone(), shown.clone()), |(_, shown)| {
+        // Select the link, so that the browser's own copy command works immediately.
+        let Some(shown) = shown.cast::<HtmlElement>() else { return };
+        let _ = shown.focus();
+        if let Ok(Some(selection)) = gloo::utils::window().get_selection() {
+            let _ = selection.select_all_children(&shown);
+        }
+    });
     html! {
         <div class={classes!("say", (!is_problem).then_some("plain"))} role="alert">
             <span>{ text }

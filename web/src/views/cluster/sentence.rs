@@ -89,7 +89,7 @@ fn at_rest(lab: &Lab, snapshot: &Snapshot, ui: &Ui) -> Vec<String> {
     }
 
     let partition = &ui.partition;
-    let open = model::headlines(&snapshot.view).into_iter().find(|it| it.partition.name == *partition);
+    let open = model::headline(&snapshot.view, partition);
     vec![claim.unwrap_or_else(|| match open {
         Some(open) => format!("Broker {} leads {partition}, so all its writes go there.", open.partition.leader),
         None => "A topic's partitions appear here once it is created.".to_owned(),

@@ -23,7 +23,7 @@ pub(super) fn list(view: &ClusterView, ui: &Ui) -> Html {
 type Rows = Vec<(&'static str, Html)>;
 
 fn of_partition(view: &ClusterView, partition: &TopicPartition) -> Rows {
-    let Some(h) = model::headlines(view).into_iter().find(|h| &h.partition.name == partition) else {
+    let Some(h) = model::headline(view, partition) else {
         return vec![("partition", html! { format!("{partition} does not exist yet") })];
     };
     let p = &h.partition;

@@ -47,7 +47,7 @@ fn unknown(snapshot: &Snapshot) -> &'static str {
 /// watermark is past that record.
 fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
     let view = &snapshot.view;
-    let headline = model::headlines(view).into_iter().find(|h| h.partition.name == id.partition);
+    let headline = model::headline(view, &id.partition);
     let Some(headline) = headline else { return Html::default() };
     let held = id.held(view);
     let row = |broker: &NodeId| {

@@ -17,7 +17,7 @@ pub(super) fn sections(view: &ClusterView, ui: &Ui) -> Html {
     match &ui.selection {
         Selection::Node(id) => of_node(view, *id),
         Selection::Partition(_) | Selection::Event(_) | Selection::Record(_) => {
-            let found = model::headlines(view).into_iter().find(|h| h.partition.name == ui.partition);
+            let found = model::headline(view, &ui.partition);
             found.map_or_else(Html::default, |headline| of_partition(view, &headline))
         }
     }

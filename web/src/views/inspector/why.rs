@@ -58,9 +58,7 @@ pub(crate) fn Why(props: &WhyProps) -> Html {
     let shown: Vec<&Event> = if *whole { chain.iter().collect() } else { shorten(&listed) };
     let toggle = toggles(&whole);
     let headline = match &props.selection {
-        Selection::Partition(partition) => {
-            model::headlines(&props.snapshot.view).into_iter().find(|h| &h.partition.name == partition)
-        }
+        Selection::Partition(partition) => model::headline(&props.snapshot.view, partition),
         _ => None,
     };
     html! {

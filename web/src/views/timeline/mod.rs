@@ -61,7 +61,7 @@ pub(crate) fn Timeline(props: &TimelineProps) -> Html {
             lab.history(|history| Scale::new(history.all(), *from, *end, LEFT, *width as f64 - RIGHT))
         })
     };
-    let headline = model::headlines(&snapshot.view).into_iter().find(|h| h.partition.name == props.partition);
+    let headline = model::headline(&snapshot.view, &props.partition);
     let isr = headline.as_ref().map(|h| Isr::of(&h.partition)).unwrap_or_default();
     let leader = headline.map_or((-1, -1), |h| (h.partition.leader, h.partition.leader_epoch));
     let group = model::group::first(&snapshot.view);

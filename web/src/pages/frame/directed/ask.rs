@@ -228,14 +228,14 @@ fn use_focus(step: usize, view: &DirectedView) {
 
 /// Whether the learner can meet the target by acting at another moment of a run. Without motion, nothing runs.
 fn needs_only_moment(spec: &StepSpec, view: &DirectedView) -> bool {
-    let mut knobs = spec.play.iter().flat_map(|play| &play.knobs).zip(&view.knobs);
+    let mut knobs = spec.knobs().iter().zip(&view.knobs);
     let has_wrong_setting =
         knobs.any(|(knob, value)| knob.on.is_none() && *value == knob.start && *value != knob.solution);
     has_moment(spec) && !has_wrong_setting && !less_motion()
 }
 
 fn has_moment(spec: &StepSpec) -> bool {
-    spec.play.iter().flat_map(|play| &play.knobs).any(Knob::is_moment)
+    spec.knobs().iter().any(Knob::is_moment)
 }
 
 /// Renders a prediction and its verdict.
@@ -256,7 +256,7 @@ fn target(lab: &Lab, captions: &Captions<'_>, spec: &StepSpec, view: &DirectedVi
     let line = |label| formatted(&view.variables.fill(captions.line(label).unwrap_or_default()));
     let is_met = view.outcome.as_ref().is_some_and(|outcome| outcome.is_target_met);
     let content = html! { <p class={classes!("dr-target", is_met.then_some("is-met"))}><Glyph name={if is_met { "done" } else { "todo" }} /><span>{ line("target") }</span></p> };
-    let solution: Vec<_> = spec.play.iter().flat_map(|play| &play.knobs).map(|knob| knob.solution.clone()).collect();
+    let solution: Vec<_> = spec.knobs().iter().map(|knob| knob.solution.clone()).collect();
     let status = match &view.outcome {
         _ if is_hinted => {
             let solve = LessonCommand::SetKnobs { values: solution, is_final: true };

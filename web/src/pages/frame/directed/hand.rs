@@ -30,7 +30,7 @@ pub(super) fn controls(
     if view.is_borrowed {
         return Default::default();
     }
-    let all_knobs = spec.play.as_ref().map_or(&[][..], |play| &play.knobs);
+    let all_knobs = spec.knobs();
     let timed = with_moment(all_knobs, view, now);
     // Without motion, nothing plays, and the slider sets the moment.
     let needs_run = all_knobs.iter().any(Knob::is_moment) && !less_motion();

@@ -20,7 +20,7 @@ use crate::{
 const MAX_STEPPED: i64 = 8;
 
 pub(super) fn panel(lab: &Lab, captions: &Captions<'_>, spec: &StepSpec, view: &DirectedView) -> Html {
-    let knobs = spec.play.iter().flat_map(|play| &play.knobs).enumerate();
+    let knobs = spec.knobs().iter().enumerate();
     let knobs = knobs.filter(|(_, knob)| knob.on.is_none() || knob.is_moment());
     html! { <div class="dr-knobs" role="group" aria-label="Settings">{ for knobs.map(|(index, knob)| control(lab, captions, view, index, knob)) }</div> }
 }
@@ -43,7 +43,7 @@ pub(super) fn control(lab: &Lab, captions: &Captions<'_>, view: &DirectedView, i
 /// Returns the knobs of a try in words.
 pub(in super::super) fn settings(lesson: &Lesson, it: &Try) -> String {
     let captions = Captions::of(lesson, it.step);
-    let knobs = step::of(&lesson.steps[it.step]).into_iter().flat_map(|it| &it.play).flat_map(|play| &play.knobs);
+    let knobs = step::of(&lesson.steps[it.step]).into_iter().flat_map(StepSpec::knobs);
     let setting = |(knob, value): (&Knob, &Value)| {
         format!("{}: {}", captions.first("knob", &knob.name), captions.knob(knob, value))
     };
