@@ -54,7 +54,7 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
     });
 
     // A question may be about any part of the map.
-    let scene = ui.scene.filter(|_| snapshot.quiz.is_none());
+    let scene = if snapshot.quiz.is_none() { ui.scene } else { None };
     let controls = Controls::of_sandbox(snapshot, ui.inspecting);
     let (section, heading) = match &snapshot.live {
         Some(_) if snapshot.no_faults.is_some() => (Section::Live, "Attached cluster"),
@@ -116,7 +116,7 @@ fn skip(label: &'static str, selector: &'static str) -> Html {
 fn use_saved_dock(ui: &Ui) {
     let lab = use_lab();
     let choose = use_choose();
-    let kept = use_memo((), |()| lab.workspace().dock.filter(|_| ui.inspecting));
+    let kept = use_memo((), |()| if ui.inspecting { lab.workspace().dock } else { None });
     use_effect_with(*kept, move |kept| kept.iter().for_each(|dock| choose.dispatch(UiAction::Dock(Some(*dock)))));
     use_effect_with(ui.dock, move |dock| lab.workspace().dock = *dock);
 }

@@ -89,7 +89,7 @@ pub(super) fn LevelPage(props: &LevelProps) -> Html {
     use_keys(on_key);
 
     let is_guarded = Callback::from(move |()| js_sys::Date::now() < *guarded_until.borrow());
-    let solution = game.borrow().solution_link().filter(|_| panel.mood == Mood::Defended);
+    let solution = if panel.mood == Mood::Defended { game.borrow().solution_link() } else { None };
     html! {
         <main class={classes!("lr-level", board.coach.is_some().then_some("is-coached"))}>
             if let Some(moves) = props.rival {

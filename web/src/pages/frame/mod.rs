@@ -46,7 +46,7 @@ pub(crate) fn Frame(props: &PageProps) -> Html {
         html! { <><b class="ls-title">{ &course.title }</b><small>{ place.trim_start_matches("Step ") }</small></> };
     let scene = if step.is_free { ui.scene } else { Some(step.scene) };
     let partition = course.about.clone().filter(|_| !step.is_free).unwrap_or_else(|| ui.partition.clone());
-    let highlights: Vec<Part> = step.highlights.iter().filter(|_| snapshot.watching.is_none()).cloned().collect();
+    let highlights = if snapshot.watching.is_none() { step.highlights.clone() } else { Vec::new() };
     let callouts = course.active.as_ref().and_then(|active| active.callouts());
     let side = lab.lesson().map(|lesson| side::panel(&lesson, course, &snapshot.view, pointed.as_ref()));
     let is_directed = course.directed.is_some() && snapshot.watching.is_none();

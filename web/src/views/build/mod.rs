@@ -153,7 +153,7 @@ fn section(
     };
     let lines = draft.lines().iter().enumerate().filter(|(_, line)| kinds.contains(&line.kind));
     let invalid = invalid_component(draft);
-    let error = |line: usize| draft.wrong().filter(|_| invalid == Some(line)).map(str::to_owned);
+    let error = |line: usize| if invalid == Some(line) { draft.wrong().map(str::to_owned) } else { None };
     html! {
         <section key={*title} aria-label={*title}>
             <h2>{ *title }</h2>

@@ -20,11 +20,12 @@ const MAX_PARTITIONS: usize = 120;
 type Cell = (i32, Option<&'static str>);
 
 pub(super) fn problem(partition: &PartitionView) -> Option<&'static str> {
-    match () {
-        () if partition.leader < 0 => Some("offline"),
-        () if (partition.isr.len() as i32) < partition.min_insync_replicas => Some("under min.insync.replicas"),
-        () if partition.is_under_replicated() => Some("under-replicated"),
-        () => None,
+    if partition.leader < 0 {
+        Some("offline")
+    } else if (partition.isr.len() as i32) < partition.min_insync_replicas {
+        Some("under min.insync.replicas")
+    } else {
+        partition.is_under_replicated().then_some("under-replicated")
     }
 }
 

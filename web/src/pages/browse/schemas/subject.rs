@@ -106,11 +106,11 @@ fn Versions(props: &VersionsProps) -> Html {
     let others: Vec<i32> = props.versions.iter().rev().copied().filter(|it| *it != version).collect();
     let previous = others.iter().position(|it| *it < version).unwrap_or(others.len().saturating_sub(1));
     let position = others.iter().position(|it| Some(*it) == *chosen).unwrap_or(previous);
-    let base = others.get(position).copied().filter(|_| *is_comparing);
+    let base = if *is_comparing { others.get(position).copied() } else { None };
     let skip = use_state_eq(|| 0);
     use_effect_with((version, base, skip.setter()), |(.., skip)| skip.set(0));
     let read = use_search(Some(ReadVersion { subject: props.subject.clone(), version, base, skip: *skip }), 0);
-    let shown = read.data.as_deref().filter(|_| read.problem.is_none());
+    let shown = if read.problem.is_none() { read.data.as_deref() } else { None };
     // The previous response stays meanwhile, so that the pager keeps the focus.
     let is_current = |it: &VersionText| {
         (it.version.version, it.comparison.as_ref().map(|it| it.base.version), it.skip) == (version, base, *skip)

@@ -86,7 +86,7 @@ pub(super) fn ProducePanel(props: &ProduceProps) -> Html {
                 {onclick}><Glyph name="producer" />{ "Produce 1 record" }</button>
         </>
     };
-    let checked = preview.data.as_deref().filter(|_| preview.problem.is_none());
+    let checked = if preview.problem.is_none() { preview.data.as_deref() } else { None };
     html! {
         <Panel title="Produce" {heading} {footer} on_close={props.on_close.clone()}>
             if !draft.notes.is_empty() {

@@ -269,7 +269,7 @@ pub(super) fn RunNotice(props: &NoticeProps) -> Html {
             }
         })
     };
-    let rest = run.rest.as_ref().filter(|_| !is_running);
+    let rest = if is_running { None } else { run.rest.as_ref() };
     let is_good = is_running || (run.state == RunState::Finished && run.sent.records() == run.planned);
     html! {
         <section class={classes!("br-run", (!is_good).then_some("is-problem"))} aria-label="Resend" tabindex="-1" ref={node.clone()}>
