@@ -7,6 +7,7 @@ mod fixture;
 mod rows;
 
 use std::{
+    array,
     fs::{self, File},
     path::Path,
     process::{Command, Stdio},
@@ -45,13 +46,18 @@ pub(super) fn waits(binary: &Path, options: &Options) -> Result<String> {
     ensure!(!rows.is_empty(), "--rows matches no row");
     interrupt::listen()?;
     xtask::raise_file_limit();
+    let jars = options.kafka_jars()?;
 
-    let usual = medians(binary, SIZES[0], None, &rows, options.rounds())?;
-    let tenfold = medians(binary, SIZES[1], None, &rows, options.rounds())?;
-    let kafka = match options.kafka_jars()? {
-        Some(jars) => medians(binary, SIZES[1], Some(&jars), &rows, options.rounds())?,
-        None => vec![None; rows.len()],
-    };
+    // The runs take turns, because a machine's speed can drift by more than the growth that is measured.
+    let [mut usual, mut tenfold, mut kafka] = array::repeat(vec![Vec::new(); rows.len()]);
+    for _ in 0..options.rounds() {
+        add_round(binary, SIZES[0], None, &rows, &mut usual)?;
+        add_round(binary, SIZES[1], None, &rows, &mut tenfold)?;
+        if jars.is_some() {
+            add_round(binary, SIZES[1], jars.as_deref(), &rows, &mut kafka)?;
+        }
+    }
+    let [usual, tenfold, kafka] = [usual, tenfold, kafka].map(|costs| costs.into_iter().map(|it| middle(&it)));
 
     let cell = |cost: Cost| format!("{:.0}; {:.0}", cost.wall_ms, cost.cpu_ms);
     let share =
@@ -86,32 +92,30 @@ pub(super) fn waits(binary: &Path, options: &Options) -> Result<String> {
     Ok(page)
 }
 
-/// Returns the median cost of each row. With `jars`, runs Kafka's tools, and returns `None` for the other rows.
-fn medians(binary: &Path, size: usize, jars: Option<&Path>, rows: &[&Row], rounds: u32) -> Result<Vec<Option<Cost>>> {
-    let mut costs = vec![Vec::new(); rows.len()];
-    for _ in 0..rounds {
-        let fixture = Fixture::start(binary, size)?;
-        for (row, costs) in rows.iter().zip(&mut costs) {
-            interrupt::check()?;
-            let cost = match measure(binary, jars, &fixture, row) {
-                // A failure of Kafka's tool leaves its cells empty, so that the other rows still count.
-                Err(error) if jars.is_some() => {
-                    print_status(&format!("Kafka's tool failed in {}: {error:#}", row.name));
-                    None
-                }
-                cost => cost.with_context(|| format!("{} at N = {size}", row.name))?,
-            };
-            if let Some(Cost { wall_ms, cpu_ms }) = cost {
-                print_status(&format!("{} at N = {size}: {wall_ms:.0} ms, {cpu_ms:.0} ms of CPU", row.name));
+/// Adds one cost to those of each row. With `jars`, runs Kafka's tools, and leaves out the other rows.
+fn add_round(binary: &Path, size: usize, jars: Option<&Path>, rows: &[&Row], costs: &mut [Vec<Cost>]) -> Result<()> {
+    let fixture = Fixture::start(binary, size)?;
+    for (row, costs) in rows.iter().zip(costs) {
+        interrupt::check()?;
+        let cost = match measure(binary, jars, &fixture, row) {
+            // A failure of Kafka's tool leaves its cells empty, so that the other rows still count.
+            Err(error) if jars.is_some() => {
+                print_status(&format!("Kafka's tool failed in {}: {error:#}", row.name));
+                None
             }
-            costs.extend(cost);
+            cost => cost.with_context(|| format!("{} at N = {size}", row.name))?,
+        };
+        if let Some(Cost { wall_ms, cpu_ms }) = cost {
+            print_status(&format!("{} at N = {size}: {wall_ms:.0} ms, {cpu_ms:.0} ms of CPU", row.name));
         }
+        costs.extend(cost);
     }
-    let middle = |costs: &Vec<Cost>| {
-        let of = |field: fn(&Cost) -> f64| median(&Vec::from_iter(costs.iter().map(field)));
-        (!costs.is_empty()).then(|| Cost { wall_ms: of(|it| it.wall_ms), cpu_ms: of(|it| it.cpu_ms) })
-    };
-    Ok(costs.iter().map(middle).collect())
+    Ok(())
+}
+
+fn middle(costs: &[Cost]) -> Option<Cost> {
+    let of = |field: fn(&Cost) -> f64| median(&Vec::from_iter(costs.iter().map(field)));
+    (!costs.is_empty()).then(|| Cost { wall_ms: of(|it| it.wall_ms), cpu_ms: of(|it| it.cpu_ms) })
 }
 
 /// Runs `row` once, and checks its output, because a command that fails would look fast.
