@@ -133,7 +133,7 @@ async fn the_course_offers_to_save_progress_and_the_home_page_offers_the_course(
     page.find("button", "Kill the leader").await;
     assert!(page.is_fully_visible(".hm-ways > :first-child").await);
 
-    page.goto(&server.url("/#course=progress")).await;
+    page.eval("location.hash = 'course=progress'").await;
     page.until("the link", "!!document.querySelector('a[download]')?.checkVisibility()", |it| it == true).await;
     assert!(page.is_fully_visible("a[download]").await);
     page.close().await;

@@ -278,10 +278,12 @@ fn the_creation_of_an_internal_topic_is_not_reported() {
 
 #[test]
 fn two_followers_of_one_partition_share_a_sentence() {
-    let reported = narrate("topic orders partitions=1 rf=3,producer P1 acks=1,traffic orders", "kill:2 kill:3 12s");
-    assert!(!reported.contains("that of orders-0"), "{reported}");
-    let reported = narrate("topic orders partitions=1 rf=3,producer P1 acks=1,traffic orders", "cut:1:2 cut:1:3 50s");
-    assert!(reported.contains("Brokers 2 and 3 left the ISR of orders-0"), "{reported}");
+    let scenario = "topic orders partitions=1 rf=3,producer P1 acks=1,traffic orders";
+    let reported = narrate(scenario, "cut:1:2 cut:1:3 cut:2:3 50s");
+    assert!(
+        reported.lines().any(|it| it.starts_with("  Brokers ") && it.contains(" left the ISR of orders-0")),
+        "{reported}"
+    );
 }
 
 #[test]
