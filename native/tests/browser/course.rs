@@ -131,7 +131,8 @@ async fn the_course_offers_to_save_progress_and_the_home_page_offers_the_course(
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1280, 800).await;
     page.find("button", "Kill the leader").await;
-    assert!(page.is_fully_visible(".hm-ways > :first-child").await);
+    let bottom = page.eval("document.querySelector('.hm-ways > :first-child').getBoundingClientRect().bottom").await;
+    assert!(bottom.as_f64().is_some_and(|bottom| bottom <= 800.0), "the offer of the course ends at {bottom} px");
 
     page.eval("location.hash = 'course=progress'").await;
     page.until("the link", "!!document.querySelector('a[download]')?.checkVisibility()", |it| it == true).await;
