@@ -44,3 +44,22 @@ fn a_killed_leader_keeps_the_records_that_it_never_reported() {
     assert!(ends.is_sorted(), "{ends:?}");
     assert!(ends[49] > last_report.unwrap().replica(&orders).unwrap().log_end_offset);
 }
+
+#[test]
+fn a_page_that_has_skipped_frames_shows_no_old_report() {
+    let mut world = World::new(Scenario::parse("topic orders partitions=1 rf=3").unwrap(), 1);
+    let mut scheduler = LiveScheduler::new(Source::Real);
+    let mut delay = Delay::default();
+    world.run_for(15_000);
+    delay.add_report(world.view());
+    delay.advance(&mut scheduler, world.now());
+
+    world.act(&Action::Kill { node: NodeId(1) }).unwrap();
+    world.run_for(4000);
+    delay.add_report(world.view());
+    let screen = delay.advance(&mut scheduler, world.now());
+
+    let view = delay.view(scheduler.clock().time(screen)).unwrap();
+    assert_eq!(view.node(NodeId(1)).unwrap().process, ProcessState::Down);
+    assert!(view.at.ms_since(view.node(NodeId(2)).unwrap().as_of) < 1000);
+}

@@ -20,6 +20,8 @@ use crate::frame::HOP_MS;
 
 /// The time in which the events of all nodes reach the page, so that they can be put in order.
 const USUAL_DELAY_MS: u64 = 600;
+/// The age at which a report gives way to the next one, even if that is still ahead of the picture.
+const MAX_AGE_MS: u64 = 600;
 /// The most by which the picture is behind a real cluster.
 pub const MAX_DELAY_MS: u64 = 8000;
 pub(super) const MAX_HELD_MS: f64 = (MAX_DELAY_MS - USUAL_DELAY_MS) as f64;
@@ -80,7 +82,9 @@ impl Delay {
         scheduler.now = scheduler.now.max(time);
         scheduler.schedule.clock.forget_past();
 
-        while self.reports.get(1).is_some_and(|next| next.at <= time) {
+        // A busy page adds few reports. Beside a later clock, an old one would hide a crash and make every session overdue.
+        while self.reports.get(1).is_some_and(|next| next.at <= time || time.ms_since(self.reports[0].at) > MAX_AGE_MS)
+        {
             self.reports.pop_front();
         }
         if let Some(report) = self.reports.front().filter(|report| self.assigned_at < report.at && report.at <= time) {
