@@ -120,6 +120,12 @@ async fn kafkas_own_tools_on_real_processes() {
     assert_eq!(ends.sum::<u32>(), 3, "{output}");
     page.find("button", "Run").await;
     type_line(&page, "until ever(Elected{})", "runs in real time").await;
+
+    assert!(page.try_find_by_prefix("button", "Compare").await.is_none(), "a real cluster cannot run again");
+    page.press("Escape").await;
+    page.press_button("Try acks=1").await;
+    let command = "kafka-console-producer --topic pays --command-property acks=1";
+    page.until("the prepared command", "document.activeElement.value ?? ''", |it| it == command).await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

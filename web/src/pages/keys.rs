@@ -130,7 +130,7 @@ fn shortcut(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, ui: &UiH
         "/" => ui.dispatch(UiAction::Dock(Some(Dock::Console))),
         "e" | "E" => toggle(ui, Dock::Events),
         "m" | "M" => toggle(ui, Dock::Metrics),
-        "c" | "C" => toggle(ui, Dock::Compare),
+        "c" | "C" if !lab.is_live() => toggle(ui, Dock::Compare),
         "d" => lab.notify(describe(target)),
         "D" => lab.notify(crate::state::model::describe(&snapshot.view)),
         "g" | "G" => ui.dispatch(UiAction::Dialog(Some(Dialog::Words))),

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::state::{
     model::{self},
-    ui::{Measure, UiAction},
+    ui::{Dock, Measure, UiAction},
 };
 
 /// The most waiting records that are drawn beside their count.
@@ -43,9 +43,23 @@ impl MapContext<'_> {
                 // On a real cluster, the record would create a topic that the user has not named.
                 if self.props.can_produce && self.is_map() && (bootstrap.is_none() || self.open().is_some()) {
                     <ProduceForm partition={self.props.partition.clone()} controls={self.props.controls.clone()} />
+                    if bootstrap.is_some() && self.lesson.is_none() && self.props.ui.dock != Some(Dock::Console) { { self.other_acks() } }
                 }
             </>
         }
+    }
+
+    /// Leads to the console producer, because a real cluster has no producer whose `acks` the map could change.
+    fn other_acks(&self) -> Html {
+        let command =
+            format!("kafka-console-producer --topic {} --command-property acks=1", self.props.partition.topic);
+        let choose = self.choose.clone();
+        let lab = self.lab.clone();
+        let onclick = move |_| {
+            lab.workspace().prepared_commands = Some(command.clone());
+            choose.dispatch(UiAction::Dock(Some(Dock::Console)));
+        };
+        html! { <p class="mp-others">{ "Produce uses acks=all. " }<button class="cl-button" {onclick}>{ "Try acks=1" }</button></p> }
     }
 
     /// Draws a producer. One that `is_folded` takes a line, and opens when it is pressed.

@@ -62,7 +62,7 @@ pub(crate) fn DockBar(props: &DockProps) -> Html {
                 { button(Dock::Console, html! { <><Icon name={if props.dock == Some(Dock::Console) { "down" } else { "up" }} class="s" />{ "Console" } <Hotkey name="/" /></> }) }
                 { button(Dock::Events, html! { <>{ "Events " }<span class="dim">{ props.snapshot.position.0 }</span></> }) }
                 { button(Dock::Metrics, html! { <>{ "Metrics" } <Hotkey name="M" /></> }) }
-                { button(Dock::Compare, html! { <>{ "Compare" } <Hotkey name="C" /></> }) }
+                if props.snapshot.live.is_none() { { button(Dock::Compare, html! { <>{ "Compare" } <Hotkey name="C" /></> }) } }
                 if !props.snapshot.view.violations.is_empty() {
                     <span class="badge fault" title={props.snapshot.view.violations.join("; ")}>{ "A KAFKA INVARIANT IS VIOLATED" }</span>
                 }

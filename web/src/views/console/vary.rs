@@ -15,9 +15,10 @@ use crate::{
 
 /// The example settings that appear as buttons in the form for rerunning the simulation with one setting changed. Each
 /// has a visible effect on the cluster within a minute.
-const SUGGESTIONS: [&str; 7] = [
+const SUGGESTIONS: [&str; 8] = [
     "min.insync.replicas=1",
     "acks=0",
+    "acks=all",
     "linger.ms=500",
     "broker.session.timeout.ms=3000",
     "replica.lag.time.max.ms=5000",
