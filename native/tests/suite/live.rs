@@ -136,18 +136,15 @@ fn assert_invalid_requests_are_rejected(page: &mut Page) {
 /// `attach` uses only the client protocol, and still shows each replica's log, consumer groups, and a broker failure.
 #[test]
 fn the_first_view_has_no_report_from_before_the_page_opened() {
-    let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1"]);
-    let first_view = || {
-        let mut page = Page::open(cluster.http_port());
-        page.until("a view", |page| (page.view().nodes.len() == 3).then(|| page.view().clone()))
-    };
-    let earlier = first_view().at;
+    let cluster = Cluster::up(&["--brokers", "1", "--controllers", "1"]);
+    cluster.client(&["topics", "create", "orders", "--partitions", "1", "--replication-factor", "1"]);
+    cluster.produce("orders", &["tea".to_owned()]);
 
-    // An old report would make a healthy broker's session seem about to end.
-    std::thread::sleep(Duration::from_secs(1));
-    for node in first_view().nodes {
-        assert!(node.is_stale || node.as_of >= earlier.plus_ms(1000), "{}: {:?}, {earlier:?}", node.id, node.as_of);
-    }
+    // An old report would make a healthy broker's session seem about to end. Only a watched node reports its records.
+    let mut page = Page::open(cluster.http_port());
+    let broker = page.until("a view", |page| page.view().nodes.iter().find(|node| node.id.0 == 1).cloned());
+    let records: usize = broker.broker.iter().flat_map(|it| &it.replicas).map(|replica| replica.tail.len()).sum();
+    assert!(broker.is_stale || records == 1, "{broker:?}");
 }
 
 #[test]

@@ -79,6 +79,7 @@ fn a_mistake_names_line_and_cure() {
         ("sandbox\nsomething=else", 2, "linger=MILLISECONDS"),
         ("sandbox,linger=x", 1, "expected a number"),
         ("sandbox,partitions=x", 1, "not a number of partitions"),
+        ("topic orders rf=abc", 1, "not a number of replicas"),
         ("sandbox\ntopic shop partitions=0", 2, "write at least 1"),
         ("# Ours, and yours.\n\nsandbox\n\nretention.m=5", 5, "did you mean \"retention.ms\"?"),
         ("sandbox\nretention.ms=long", 2, "Not a number of type LONG"),
