@@ -6,9 +6,11 @@ use lab_runtime::machine::Time;
 const BEHIND_MS: f64 = 1000.0;
 /// It still draws this often, so that it can say how far behind it is.
 const REDRAW_MS: f64 = 2000.0;
-/// A page that has had nothing to read for this long before a report has no queue.
-const IDLE_MS: f64 = 80.0;
-const IDLE_REPORTS: u32 = 4;
+/// A report that is this much later than the one before it shows that a clock has jumped, as after a laptop's sleep. A
+/// queue grows gradually.
+const JUMP_MS: f64 = 10_000.0;
+/// The most by which the two clocks may drift apart between two reports.
+const DRIFT_MS: f64 = 2.0;
 
 #[derive(Default)]
 pub(super) struct Backlog {
@@ -16,34 +18,18 @@ pub(super) struct Backlog {
     origin_ms: Option<f64>,
     /// The time for which the latest report had waited.
     waited_ms: f64,
-    /// The page's time at which it finished reading the latest message of any kind.
-    read_ms: f64,
-    /// The time between messages since the latest report. It excludes reading them, which is slow on a slow device.
-    idle_ms: f64,
-    /// The number of late reports in a row for which the page had to wait, although it was not drawing.
-    idle_reports: u32,
     drawn_ms: f64,
 }
 
 impl Backlog {
-    pub(super) fn begin_reading(&mut self, now_ms: f64) {
-        self.idle_ms += now_ms - self.read_ms;
-    }
-
-    pub(super) fn end_reading(&mut self, now_ms: f64) {
-        self.read_ms = now_ms;
-    }
-
     /// Notes that the page has read the report of the time `at`.
     pub(super) fn note(&mut self, at: Time, now_ms: f64) {
         let sample = now_ms - at.as_ms() as f64;
-        let is_idle = self.waited_ms > BEHIND_MS && self.idle_ms > IDLE_MS;
-        self.idle_reports = if is_idle { self.idle_reports + 1 } else { 0 };
-
-        // Late reports without a queue mean that a clock has jumped, as after a laptop's sleep.
-        let origin = self.origin_ms.filter(|_| self.idle_reports < IDLE_REPORTS).map_or(sample, |it| it.min(sample));
+        let origin = match self.origin_ms {
+            Some(origin) if sample - origin - self.waited_ms < JUMP_MS => sample.min(origin + DRIFT_MS),
+            _ => sample,
+        };
         self.origin_ms = Some(origin);
-        self.idle_ms = 0.0;
         self.waited_ms = sample - origin;
     }
 
@@ -79,26 +65,20 @@ mod tests {
         assert!(!backlog.should_skip(54_110.0));
     }
 
-    /// Reads six reports, 200 ms apart and all 39 s late. Each takes `reading_ms`. Returns the present.
-    fn present_after_late_reports(reading_ms: f64) -> Time {
-        let mut backlog = Backlog::default();
-        backlog.note(Time::from_ms(1000), 50_000.0);
-        for report in 1..=6 {
-            let now_ms = 89_000.0 + 200.0 * report as f64;
-            backlog.begin_reading(now_ms - reading_ms);
-            backlog.note(Time::from_ms(1000 + 200 * report), now_ms);
-            backlog.end_reading(now_ms);
-        }
-        backlog.present(90_200.0)
-    }
-
     #[test]
     fn a_sleep_is_no_backlog() {
-        assert_eq!(present_after_late_reports(5.0), Time::from_ms(2200));
+        let mut backlog = Backlog::default();
+        backlog.note(Time::from_ms(1000), 50_000.0);
+        backlog.note(Time::from_ms(1200), 90_200.0);
+        assert_eq!(backlog.present(90_400.0), Time::from_ms(1400));
     }
 
     #[test]
-    fn slow_reading_is_no_sleep() {
-        assert_eq!(present_after_late_reports(195.0), Time::from_ms(41_200));
+    fn a_growing_queue_is_no_sleep() {
+        let mut backlog = Backlog::default();
+        for report in 0..=40 {
+            backlog.note(Time::from_ms(200 * report), 50_000.0 + 700.0 * report as f64);
+        }
+        assert_eq!(backlog.present(78_000.0).as_ms().div_ceil(1000), 28);
     }
 }

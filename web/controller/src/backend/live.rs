@@ -104,12 +104,10 @@ impl Live {
 
     /// Applies a message from the server.
     pub fn receive(&self, text: &str) {
-        self.shared.borrow_mut().backlog.begin_reading((self.unix_ms)());
         match serde_json::from_str(text) {
             Ok(message) => self.shared.borrow_mut().apply(message, (self.unix_ms)()),
             Err(error) => self.fail(format!("The server sent a message that this page cannot parse: {error}")),
         }
-        self.shared.borrow_mut().backlog.end_reading((self.unix_ms)());
     }
 
     /// Records the error that prevents the page from showing the cluster.
