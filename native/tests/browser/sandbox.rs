@@ -212,13 +212,11 @@ async fn the_controllers_can_be_told_apart_and_their_election_leaves_a_menu_open
     let page = Page::open(&server.url("/#scenario=sandbox"), 1280, 800).await;
     let cut_names = "[...document.querySelectorAll('.mp-voter *')].filter(it => \
         !it.children.length && /10[123]/.test(it.textContent)).map(it => it.scrollWidth > it.clientWidth + 1)";
-    for has_drawer in [false, true] {
-        if has_drawer {
-            page.press("/").await;
-        }
-        page.wait_until_idle().await;
-        assert_eq!(page.eval(cut_names).await, json!([false, false, false]), "drawer: {has_drawer}");
-    }
+    crate::quiz::pose(&page, "next-leader").await;
+    page.press_button("Show the whole cluster").await;
+    page.wait_until_idle().await;
+    assert_eq!(page.eval(cut_names).await, json!([false, false, false]));
+    crate::quiz::leave(&page).await;
 
     page.press_button("Add to the cluster").await;
     let active = page.eval("lab.view().nodes.find(it => it.controller?.active).id").await;
