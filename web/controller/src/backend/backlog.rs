@@ -58,7 +58,7 @@ mod tests {
         assert!(!backlog.should_skip(53_900.0));
 
         backlog.note(Time::from_ms(1200), 54_000.0);
-        assert_eq!(backlog.present(54_000.0), Time::from_ms(5000));
+        assert_eq!(backlog.present(54_000.0), Time::from_ms(5000 - DRIFT_MS as u64));
         assert!(backlog.should_skip(54_010.0));
 
         backlog.note(Time::from_ms(5000), 54_100.0);
