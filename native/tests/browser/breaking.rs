@@ -45,7 +45,7 @@ async fn pasted_settings_give_a_finding_that_plays_to_its_end_and_keeps_no_secre
     let address = page.eval("location.hash").await;
     assert!(!address.to_string().contains(SECRET));
 
-    // Nobody has shared the replay to which the browser's Back button returns.
+    // The browser's Back button reopens the replay, which is not a shared link.
     page.eval("history.back()").await;
     page.find("button", "Quiz me").await;
     assert!(!page.text("body").await.contains("Shared moment"));
