@@ -3,7 +3,7 @@
 use lab_common::{id::NodeId, sorted::SortedSet};
 use lab_runtime::{
     trace::EventKind,
-    view::{Action, ProcessState},
+    view::{Action, ProcessState, ProducerView},
 };
 
 use super::{Move, Situation};
@@ -27,17 +27,26 @@ pub(super) fn second_kill(situation: &Situation<'_>) -> Option<Move> {
     Some(Move::new(&format!("Kill broker {node} too"), hint, vec![Action::Kill { node }]))
 }
 
-/// Isolates a leader that acknowledges records alone, which it later truncates (KIP-101).
+/// Isolates a leader that acknowledges records alone, which it later truncates (KIP-101). Once the user has restored
+/// `acks=all`, the same fault shows the difference.
 pub(super) fn isolation(situation: &Situation<'_>) -> Option<Move> {
     let last_cut = situation.last(&|it| matches!(it.kind, EventKind::LinkCut { .. }));
-    let is_untried = |id| last_cut.is_none() || last_cut < situation.acks_change(id).map(|(at, _)| at);
-    let mut producers = situation.producers().filter(|it| it.acks == "1" && is_untried(it.id));
-    let leader = NodeId(producers.find_map(|it| situation.written_by(it.id))?.leader);
+    let is_untried = |producer: &&ProducerView| match last_cut {
+        None => producer.acks == "1",
+        Some(cut) => producer.acks != "0" && situation.acks_change(producer.id).is_some_and(|(at, _)| at > cut),
+    };
+    let mut producers = situation.producers().filter(is_untried);
+    let (producer, partition) = producers.find_map(|it| Some((it, situation.written_by(it.id)?)))?;
+    let leader = NodeId(partition.leader);
 
     let peers = situation.view.nodes.iter().filter(|it| it.id != leader);
     let cuts = peers.map(|it| Action::Cut { a: leader, b: it.id, one_way: false });
-    let hint = format!("Broker {leader} keeps acknowledging records that no follower can fetch.");
-    Some(Move::new("Isolate the leader", &hint, cuts.collect()))
+    let (label, hint) = if producer.acks == "1" {
+        ("Isolate the leader", format!("Broker {leader} keeps acknowledging records that no follower can fetch."))
+    } else {
+        ("Isolate the leader again", format!("With acks=all, broker {leader} cannot acknowledge records alone."))
+    };
+    Some(Move::new(label, &hint, cuts.collect()))
 }
 
 /// Restores the `acks` that the user has lowered.

@@ -53,6 +53,12 @@ impl Narratives {
         self.narratives.iter().filter(changes_speed).map(|narrative| narrative.began).rfind(|began| *began <= now)
     }
 
+    /// Returns when `node` was last started by `now`, or zero if it has run from the beginning.
+    pub fn last_start(&self, node: NodeId, now: Time) -> Time {
+        let starts = self.narratives.iter().flat_map(|it| &it.actions).filter(|it| it.kind == EventKind::Started);
+        starts.filter(|it| it.node == node && it.at <= now).map(|it| it.at).max().unwrap_or(Time::ZERO)
+    }
+
     pub(super) fn observe_action(&mut self, event: &Event) -> Origin {
         let is_simulated = self.ledger.is_simulated;
         let index =
@@ -138,13 +144,14 @@ impl Narratives {
 }
 
 fn continues(narrative: &NarrativeFacts, action: &Event, is_simulated: bool) -> bool {
-    let Some(first) = narrative.actions.first() else { return false };
-    let elapsed_ms = action.at.ms_since(first.at);
+    let Some((first, last)) = narrative.actions.first().zip(narrative.actions.last()) else { return false };
 
     let is_alike = !is_simulated && discriminant(&first.kind) == discriminant(&action.kind);
     let applies_setting = matches!(first.kind, EventKind::Pipeline(PipelineEvent::Configured { .. }))
         && first.node == action.node
         && matches!(action.kind, EventKind::StopAsked | EventKind::Killed | EventKind::Started)
         && narrative.actions.iter().all(|it| it.kind != EventKind::Started);
-    first.at == action.at || (is_alike && elapsed_ms <= TOGETHER_MS) || (applies_setting && elapsed_ms <= RESTART_MS)
+    first.at == action.at
+        || (is_alike && action.at.ms_since(last.at) <= TOGETHER_MS)
+        || (applies_setting && action.at.ms_since(first.at) <= RESTART_MS)
 }

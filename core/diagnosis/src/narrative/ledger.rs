@@ -1,5 +1,7 @@
 //! Counts the acknowledged records that their partition's current leader lacks, over time.
 
+use std::ops::RangeInclusive;
+
 use lab_common::{
     id::{NodeId, TopicPartition},
     sorted::SortedMap,
@@ -67,13 +69,17 @@ impl LossLedger {
         }
     }
 
-    pub(super) fn lost(&self, now: Time, producer: Option<NodeId>) -> Option<u64> {
-        let losses = || self.losses.iter().filter(|it| it.at <= now);
+    pub(super) fn lost(&self, period: RangeInclusive<Time>, producer: Option<NodeId>) -> Option<u64> {
+        let (since, now) = (*period.start(), *period.end());
+        let losses = || self.losses.iter().filter(|it| period.contains(&it.at));
         let lost: i64 = losses().filter(|it| producer.is_none() || it.producer == producer).map(|it| it.records).sum();
 
         let is_unknown = !self.is_complete(now)
             || (producer.is_some() && losses().any(|it| it.producer.is_none()))
-            || self.unconfirmed.iter().any(|(id, first, _)| *first <= now && producer.is_none_or(|it| it == *id));
+            || self
+                .unconfirmed
+                .iter()
+                .any(|(id, first, last)| *first <= now && *last >= since && producer.is_none_or(|it| it == *id));
         (lost > 0 || !is_unknown).then_some(lost.max(0) as u64)
     }
 

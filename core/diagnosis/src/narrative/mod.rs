@@ -18,6 +18,8 @@ mod loss;
 
 mod text;
 
+use std::ops::RangeInclusive;
+
 use lab_common::{
     id::{EventId, NodeId, TopicPartition},
     time::Time,
@@ -138,10 +140,10 @@ impl Narratives {
         narratives
     }
 
-    /// Returns the number of acknowledged records that are known to be lost by `now`, of one producer or of all.
-    /// Returns `None` if no loss is known, but the events cannot rule one out.
-    pub fn lost(&self, now: Time, producer: Option<NodeId>) -> Option<u64> {
-        self.ledger.lost(now, producer)
+    /// Returns the number of acknowledged records that are known to have been lost in `period`, of one producer or of
+    /// all. Returns `None` if no loss is known, but the events cannot rule one out.
+    pub fn lost(&self, period: RangeInclusive<Time>, producer: Option<NodeId>) -> Option<u64> {
+        self.ledger.lost(period, producer)
     }
 
     /// Returns the totals from `since` up to `view.at`, one for each kind. Blocked writes count only while they last.

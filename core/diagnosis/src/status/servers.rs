@@ -12,7 +12,7 @@ use lab_runtime::{
 
 use super::{Health, Level, Problem, application, directories, groups, tiered};
 use crate::cluster::{
-    brokers, connected_voters, controllers, fenced_in_ms, has_majority, is_down, is_internal, is_unknown,
+    brokers, connected_voters, controllers, fenced_in_ms, has_majority, is_cut, is_down, is_internal, is_unknown,
     is_unregistered, list, runs, serves, silent_follower, voters,
 };
 
@@ -257,7 +257,7 @@ impl Cluster<'_> {
         let [a, b] = [link.a, link.b].map(|id| self.view.name(id));
         let level = if link.cut && has_client(link) { Level::Outage } else { Level::Degraded };
         let health = match link.cut {
-            true => Health::new(Problem::NetworkFault, level, "Network partition", format!("{a} cannot reach {b}")),
+            true => Health::new(Problem::NetworkFault, level, "Network partition", self.unreachable(link)),
             false => Health::new(
                 Problem::NetworkFault,
                 level,
@@ -266,6 +266,20 @@ impl Cluster<'_> {
             ),
         };
         Some(Health { peer: Some(link.b), ..health.caused_by(link.a) })
+    }
+
+    /// Describes the cut `link`, together with the other cut links of whichever end has more of them.
+    fn unreachable(&self, link: &LinkView) -> String {
+        let cuts = |node| self.view.links.iter().filter(|it| it.cut && (it.a == node || it.b == node)).count();
+        let (node, peer) = if cuts(link.b) > cuts(link.a) { (link.b, link.a) } else { (link.a, link.b) };
+        let is_isolated = self.view.nodes.iter().all(|it| it.id == node || is_cut(self.view, node, it.id));
+
+        let [name, peer] = [node, peer].map(|id| self.view.name(id));
+        match cuts(node) - 1 {
+            0 => format!("{name} cannot reach {peer}"),
+            _ if is_isolated => format!("{name} is isolated"),
+            others => format!("{name} cannot reach {peer} and {}", count(others, "other node")),
+        }
     }
 
     fn under_replicated(&self) -> Option<Health> {

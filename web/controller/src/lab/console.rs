@@ -24,6 +24,7 @@ use crate::{
     words,
 };
 
+const PRODUCER: &str = "kafka-console-producer";
 /// The screen time between two commands of a block, in which the picture shows the first one's effect.
 const PACE_MS: u32 = 400;
 /// The simulated time before each further tool of a block. A JVM takes about as long to start, and tutorials rely on that.
@@ -42,6 +43,32 @@ pub(super) struct Console {
     is_timer_set: bool,
     /// The subject that the latest tool names, until that exists.
     touched: Option<Touched>,
+    /// The latest line for the console producer, until a leader has appended it.
+    sent: Option<SentRecord>,
+}
+
+/// A record whose partition the producer chooses, so the picture can turn to it only once it has arrived.
+struct SentRecord {
+    line: String,
+    /// The partitions of its topic, with their log end offsets when it was sent.
+    ends: Vec<(TopicPartition, i64)>,
+}
+
+impl SentRecord {
+    fn new(command: &str, line: &str, view: &ClusterView) -> Self {
+        let topic = Touched::by(command).topic;
+        let own = model::headlines(view).into_iter().filter(|it| topic.as_deref() == Some(&*it.partition.name.topic));
+        Self { line: line.into(), ends: own.map(|it| (it.partition.name, it.log_end_offset)).collect() }
+    }
+
+    fn partition(&self, view: &ClusterView) -> Option<&TopicPartition> {
+        let has_it = |(partition, end): &&(TopicPartition, i64)| {
+            let logs = model::brokers(view).filter_map(|(_, broker)| broker.replica(partition));
+            // The line may begin with a key.
+            logs.flat_map(|log| &log.tail).any(|it| it.offset >= *end && self.line.ends_with(&it.value))
+        };
+        self.ends.iter().find(has_it).map(|(partition, _)| partition)
+    }
 }
 
 #[derive(Clone, Default, PartialEq)]
@@ -104,11 +131,15 @@ impl State {
                 console.edit().subject = Some((typed.number, subject));
                 console.touched = None;
             }
+            if let Some(partition) = console.sent.as_ref().and_then(|sent| sent.partition(view)).cloned() {
+                console.edit().subject = Some((typed.number, Subject::Partition(partition)));
+                console.sent = None;
+            }
         }
 
         let runs = typed.is_some_and(|it| it.runs) || console.superseded.is_some();
         let hint = match typed.filter(|it| it.runs && !it.line.contains(" <<< ")).and_then(|it| tool_of(&it.line)) {
-            Some("kafka-console-producer") => "Each line that you enter is a record. Ctrl+C ends the producer.",
+            Some(PRODUCER) => "Each line that you enter is a record. Ctrl+C ends the producer.",
             Some(tool) if is_consumer(tool) => "The consumer waits for records. Ctrl+C ends it.",
             _ => "",
         };
@@ -214,6 +245,12 @@ impl Lab {
     /// Sends a line or a control character to the running tool.
     fn send_to_tool(&self, line: &str) {
         self.print(Line::Command(line.replace(INTERRUPT, "^C").replace(END_OF_INPUT, "^D")));
+        if ![INTERRUPT, END_OF_INPUT].contains(&line) && self.read(State::running_tool) == Some(PRODUCER) {
+            let view = self.view();
+            self.change(|state| {
+                state.console.sent = state.backend.typed().map(|it| SentRecord::new(&it.line, line, &view))
+            });
+        }
         if let Err(why) = self.type_line(line) {
             self.print(Line::Rejected(why));
         }
@@ -275,6 +312,7 @@ impl Lab {
 
             state.console.superseded = Some(state.backend.typed().map(|typed| typed.number));
             state.console.touched = Some(Touched::by(line));
+            state.console.sent = None;
             let typed = TerminalCommand { line: line.into(), runs: true, ..TerminalCommand::default() };
             state.console.print(Line::Tool(Rc::new(typed)));
         });

@@ -116,7 +116,9 @@ impl MapContext<'_> {
     }
 
     fn lost(&self, producer: &ProducerView) -> Option<u64> {
-        let lost = self.lab.narratives(|narratives| narratives.lost(self.view.at, Some(producer.id)));
+        // Like the producer's own counts, this one begins again when it restarts.
+        let now = self.view.at;
+        let lost = self.lab.narratives(|it| it.lost(it.last_start(producer.id, now)..=now, Some(producer.id)));
         // In a question or an incident, the loss may be what the learner has to work out.
         lost.filter(|_| self.lesson.is_none() && !self.props.snapshot.hides_diagnosis())
     }

@@ -12,10 +12,10 @@ use super::{asides, buttons::use_controls, callouts::note};
 use crate::{
     base::icon::Glyph,
     state::{
-        context::{use_choose, use_lab},
+        context::{use_choose, use_click, use_lab},
         lab::{Aside, Callout, Lab, Narration, PlaybackCommand, SandboxCommand, Snapshot},
         model,
-        ui::{Ui, UiAction},
+        ui::{Dialog, Ui, UiAction},
     },
     views::{
         motion::use_telling,
@@ -58,6 +58,8 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
         ),
         None => ("All steps, and the legend".to_owned(), html! { <Glyph name="info" /> }),
     };
+    let lacks_topic = model::headlines(&snapshot.view).iter().all(|it| model::is_internal(&it.partition))
+        && snapshot.view.running_controller().is_some();
     html! {
         <div class="mp-strip is-sentence">
             <Menu {label} class="mp-steps" {face} is_wide=true><AllSteps ..props.clone() /></Menu>
@@ -67,7 +69,7 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
                 else if steps.is_empty() { { for at_rest(&lab, snapshot, ui).into_iter().map(|text| html! { <p>{ text }</p> }) } }
                 <>{ for current.iter().map(|step| note(step, None, Some(&choose))) }</>
             </div>
-            if can_edit { <NextMoves moves={lab.next_moves(snapshot, &ui.partition, &ui.subject())} {waiting} is_paused={!snapshot.playing && !lab.is_live()} /> }
+            if can_edit { <NextMoves moves={lab.next_moves(snapshot, &ui.partition, &ui.subject())} {waiting} {lacks_topic} is_paused={!snapshot.playing && !lab.is_live()} /> }
         </div>
     }
 }
@@ -145,18 +147,21 @@ struct NextMovesProps {
     moves: Vec<Move>,
     /// What the move that was pressed is waiting for.
     waiting: Option<String>,
+    /// Whether the cluster has no topic, and could create one. That then comes before any move.
+    lacks_topic: bool,
     is_paused: bool,
 }
 
 #[component]
-fn NextMoves(NextMovesProps { moves, waiting, is_paused }: &NextMovesProps) -> Html {
+fn NextMoves(NextMovesProps { moves, waiting, lacks_topic, is_paused }: &NextMovesProps) -> Html {
     let lab = use_lab();
+    let new_topic = use_click(|| UiAction::Dialog(Some(Dialog::Topic)));
     let button = |(index, next): (usize, &Move)| {
         let lab = lab.clone();
         let pressed = next.clone();
         // A part's own button can have the same text, and scripts find that one by its name.
         html! {
-            <button key={next.label.clone()} class={classes!("ui-button", (index == 0).then_some("is-primary"))} title={next.hint.clone()}
+            <button key={next.label.clone()} class={classes!("ui-button", (index == 0 && !lacks_topic).then_some("is-primary"))} title={next.hint.clone()}
                 aria-label={is_on_part(&next.label).then(|| format!("{} now", next.label))} onclick={move |_| lab.send(SandboxCommand::MakeMove(Box::new(pressed.clone())))}>{ &next.label }</button>
         }
     };
@@ -168,8 +173,9 @@ fn NextMoves(NextMovesProps { moves, waiting, is_paused }: &NextMovesProps) -> H
                 <p role="status">{ waiting }</p>
                 <button class="ui-button" aria-label="Cancel the move" onclick={move |_| lab.send(SandboxCommand::CancelMove)}>{ "Cancel" }</button>
             } else {
+                if *lacks_topic { <button class="ui-button is-primary" onclick={new_topic}>{ "Create a topic" }</button> }
                 { buttons }
-                if moves.is_empty() && *is_paused { <button class="ui-button is-primary" onclick={move |_| lab.send(PlaybackCommand::Play)}>{ "See what follows" }</button> }
+                if moves.is_empty() && !lacks_topic && *is_paused { <button class="ui-button is-primary" onclick={move |_| lab.send(PlaybackCommand::Play)}>{ "See what follows" }</button> }
             }
         </div>
     }

@@ -44,6 +44,7 @@ const HANDOVER_MS: u64 = 500;
 /// Writes a narrative as far as it has come at the time of `view`.
 struct NarrativeWriter<'a> {
     narrative: &'a NarrativeFacts,
+    earlier: &'a [NarrativeFacts],
     later: &'a [NarrativeFacts],
     facts: Vec<&'a Fact>,
     /// The events of all narratives that the causal rules search, including those after `view`.
@@ -63,9 +64,10 @@ pub(super) fn tell(
     focus: &TopicPartition,
 ) -> Option<Narrative> {
     let Narratives { narratives, events, ledger, harms, .. } = all;
-    let (narrative, later) = narratives[index..].split_first()?;
+    let (earlier, rest) = narratives.split_at(index);
+    let (narrative, later) = rest.split_first()?;
     let facts = narrative.facts.iter().filter(|fact| fact.event.at <= view.at).collect();
-    let writer = NarrativeWriter { narrative, later, facts, events, harms, ledger, view, focus };
+    let writer = NarrativeWriter { narrative, earlier, later, facts, events, harms, ledger, view, focus };
 
     let mut harms = harms.totals(Some(narrative.number), narrative.began..=view.at);
     let ended = harms.iter().map(|it| it.at).fold(writer.ended(), Time::max);

@@ -11,7 +11,7 @@ use crate::{
     cause::faults,
     narrative::{
         Harm, HarmKind, LossCause,
-        facts::Detail,
+        facts::{Detail, NarrativeFacts},
         ledger::Loss,
         lineage::{Epoch, Truncation},
     },
@@ -82,6 +82,10 @@ impl NarrativeWriter<'_> {
             return elected;
         }
         let last = &self.all(Effect::Truncated).next_back()?.event;
+        // A returning broker truncates one partition at a time, but the whole loss has been known since the elections.
+        if let Some(whole) = self.loss_since_fault().filter(|it| it.records > records) {
+            return Some(Harm { at: last.at, ..whole });
+        }
         Some(Harm {
             kind: HarmKind::Lost,
             records,
@@ -91,6 +95,14 @@ impl NarrativeWriter<'_> {
             partition: last.kind.partition().cloned(),
             causes: self.facts.iter().filter_map(|it| it.truncation()).flat_map(|it| &it.causes).copied().collect(),
         })
+    }
+
+    /// Returns what has been lost since the first of the faults that this narrative repairs.
+    fn loss_since_fault(&self) -> Option<Harm> {
+        let is_repaired =
+            |fault: &&NarrativeFacts| self.narrative.actions.iter().any(|it| Some(it.at) == fault.repaired);
+        let period = self.earlier.iter().find(is_repaired)?.began..=self.view.at;
+        self.ledger.total(&mut self.ledger.losses.iter().filter(|it| period.contains(&it.at)))
     }
 
     /// Returns the leader epochs that followed the narrative's changes of leader. An elected broker may fail before it

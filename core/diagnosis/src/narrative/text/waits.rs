@@ -173,10 +173,12 @@ impl NarrativeWriter<'_> {
 
     /// Returns the brokers with an in-sync replica that went silent without a controlled shutdown.
     fn silent_brokers(&self) -> Vec<NodeId> {
+        // A real cluster may have elected its controller before the page was opened.
+        let controller = self.narrative.active_controller.or_else(|| Some(self.view.active_controller()?.id));
         let is_silent = |broker: &NodeId| {
             let mut own = self.narrative.actions.iter().filter(|it| it.node == *broker);
             own.any(|it| matches!(it.kind, EventKind::Killed | EventKind::PowerLost | EventKind::Paused))
-                || (self.narrative.active_controller.is_some_and(|it| self.narrative.cuts(it, *broker))
+                || (controller.is_some_and(|it| self.narrative.cuts(it, *broker))
                     && self.narrative.followed.iter().any(|(_, peer)| self.narrative.cuts(*peer, *broker)))
         };
         words::distinct(

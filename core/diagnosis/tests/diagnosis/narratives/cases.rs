@@ -34,7 +34,7 @@ pub(super) fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -
         narratives.observe(event);
     }
     let view = run.world.view();
-    (text(&narratives.at(&view, OPENS, &TopicPartition::new("orders", 0))), narratives.lost(view.at, None))
+    (text(&narratives.at(&view, OPENS, &TopicPartition::new("orders", 0))), narratives.lost(Time::ZERO..=view.at, None))
 }
 
 pub(super) fn of_servers(event: Event) -> Option<Event> {
@@ -126,9 +126,9 @@ fn a_stale_leader_loses_what_it_acknowledges() {
     assert_lines(&text(&run.narratives(&view)), &lines);
     assert_lines(&narrate_live(&run, of_servers).0, &lines);
 
-    let lost: Vec<_> = view.producers().map(|it| run.narratives.lost(view.at, Some(it.id))).collect();
+    let lost: Vec<_> = view.producers().map(|it| run.narratives.lost(Time::ZERO..=view.at, Some(it.id))).collect();
     assert_eq!(lost, [Some(Outcome::of(&run.world).lost), Some(0)]);
-    assert_eq!(run.narratives.lost(OPENS, None), Some(0));
+    assert_eq!(run.narratives.lost(Time::ZERO..=OPENS, None), Some(0));
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn a_truncation_is_harmless_with_acks_all_and_unknown_with_acks_0() {
 
     let run = run("sandbox,P1.acks=0", &script);
     assert!(text(&run.narratives(&run.world.view())).ends_with("With acks=0, any loss is unknown."));
-    assert_eq!(run.narratives.lost(run.world.now(), None), None);
+    assert_eq!(run.narratives.lost(Time::ZERO..=run.world.now(), None), None);
     let (live, lost) = narrate_live(&run, of_servers);
     assert!(!live.contains("lost") && lost.is_none(), "{live}");
 }
@@ -245,6 +245,25 @@ fn a_real_cluster_tells_only_what_it_has_observed() {
     });
     assert_lines(&attached, &["The controller fenced broker 1.", "  Broker 2 was elected for orders-1."]);
     assert_eq!(lost, None);
+}
+
+#[test]
+fn an_isolated_real_leader_waits_for_its_fencing() {
+    let run = run("sandbox", &format!("{} 2s", isolate(1)));
+    let lines = ["You isolated broker 1, *", "  Writes with acks=all wait until the controller notices *"];
+
+    let is_election = |it: &Event| matches!(it.kind, EventKind::QuorumLeaderElected { .. });
+    assert_lines(&narrate_live(&run, |it| of_servers(it).filter(|it| !is_election(it))).0, &lines);
+
+    // A busy supervisor cuts the links one after another.
+    let slowly = |event: Event| match event.kind {
+        EventKind::LinkCut { b, .. } => {
+            let turn = [2, 3, 102, 103, 101].iter().position(|it| *it == b.0)?;
+            Some(Event { at: event.at.plus_ms(300 * turn as u64), ..event })
+        }
+        _ => of_servers(event),
+    };
+    assert_lines(&narrate_live(&run, slowly).0, &lines);
 }
 
 #[test]

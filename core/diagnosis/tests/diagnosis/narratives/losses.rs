@@ -1,11 +1,12 @@
 //! The cause that a narrative gives for a loss. That of `acks=1` is among the cases.
 
+use lab_diagnosis::narrative::HarmKind;
 use lab_sim::sim::Outcome;
 
 use super::{
     cases::{narrate_live, of_servers, run},
     endings::assert_ending,
-    run::text,
+    run::{isolate, text},
 };
 
 const UNCLEAN: &str = "one-in-sync,controllers=1,unclean.leader.election.enable=true";
@@ -41,4 +42,33 @@ fn a_harmless_unclean_election_is_named_too() {
     let reported = text(&run.narratives(&run.world.view()));
     let verdict = "No acknowledged record was lost in an unclean election (unclean.leader.election.enable).";
     assert!(reported.contains(verdict), "{reported}");
+}
+
+/// Broker 1 leads two partitions, and a producer with `acks=1` writes to both.
+const TWO_LED: &str =
+    r#"topic orders partitions=6 rf=3,producer P1 acks=1,traffic orders every=100 keys="a,b,c,d,e,f,g,h,i,j,k,l,m,n""#;
+
+#[test]
+fn a_repair_reports_the_whole_loss_from_its_first_truncation() {
+    let mut run = run(TWO_LED, &format!("{} 40s heal", isolate(1)));
+    let mut reports = Vec::new();
+    for _ in 0..1500 {
+        run.wait(1);
+        let repair = run.narratives(&run.world.view()).into_iter().find(|it| it.steps[0].text.contains("healed"));
+        reports.extend(repair.unwrap().harms.iter().filter(|it| it.kind == HarmKind::Lost).map(|it| it.records));
+    }
+    reports.dedup();
+    assert_eq!(reports, [Outcome::of(&run.world).lost]);
+}
+
+#[test]
+fn a_restarted_producer_has_lost_nothing_yet() {
+    let mut run = run("sandbox,P1.acks=1", &format!("{} 40s heal 5s", isolate(1)));
+    let producer = run.world.view().producers().next().unwrap().id;
+    let before = run.world.now();
+    run.script("1s kill:P1 1s start:P1 1s").unwrap();
+
+    let lost = |now| run.narratives.lost(run.narratives.last_start(producer, now)..=now, Some(producer));
+    assert_eq!([lost(before), lost(run.world.now())], [Some(Outcome::of(&run.world).lost), Some(0)]);
+    assert_ne!(lost(before), Some(0));
 }

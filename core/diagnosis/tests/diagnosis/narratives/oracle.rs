@@ -80,8 +80,9 @@ impl<'a> Oracle<'a> {
             require(reported == expected, &format!("{kind:?}: {reported} records instead of {expected}"))?;
         }
 
-        let lost = self.run.narratives.lost(view.at, None).ok_or("the loss is unknown")?;
-        let each: Option<u64> = view.producers().map(|it| self.run.narratives.lost(view.at, Some(it.id))).sum();
+        let lost = self.run.narratives.lost(Time::ZERO..=view.at, None).ok_or("the loss is unknown")?;
+        let each: Option<u64> =
+            view.producers().map(|it| self.run.narratives.lost(Time::ZERO..=view.at, Some(it.id))).sum();
         require(history::reported(self.run, view, HarmKind::Lost) == lost, "the harms have another loss")?;
         require(each == Some(lost), "the producers' losses do not add up")?;
         require(lost == outcome.lost || outcome.unverified > 0, &format!("{lost} lost, but {outcome:?}"))

@@ -109,6 +109,11 @@ fn the_first_moves_tour_the_shop() {
         let line = visit.run.line();
         assert!(line.starts_with(&format!("Healthy: all replicas are in sync. {lost} acknowledged record")), "{line}");
         assert!(lost > 0 && visit.is_repaired());
+
+        visit.press_first_until(|it| it.pressed.iter().any(|label| label == "Isolate the leader again"));
+        visit.press_first_until(Visit::is_repaired);
+        assert_eq!(Outcome::of(&visit.run.world).lost, lost);
+        assert!(!visit.labels().contains("Isolate"), "{}", visit.labels());
     }
 }
 

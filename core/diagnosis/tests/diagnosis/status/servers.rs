@@ -25,6 +25,15 @@ fn each_fault_is_named_with_its_cause() {
         ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
         ("sandbox", &["cut 1 2", "cut 1 101", "cut 1 102", "cut 1 103"], 0, Level::Outage, "1 reaches neither"),
         ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
+        ("sandbox", &["cut 102 103"], 0, Level::Degraded, "controller 102 cannot reach controller 103"),
+        ("sandbox", &["cut 1 103", "cut 2 103", "cut 102 103"], 0, Level::Degraded, "and 2 other nodes"),
+        (
+            "sandbox",
+            &["cut 1 2", "cut 1 3", "cut 1 101", "cut 1 102", "cut 1 103"],
+            45_000,
+            Level::Degraded,
+            "1 is isolated",
+        ),
         ("tiered", &["remote-storage cut"], 0, Level::Degraded, "Remote storage is unavailable: old offsets"),
         ("disks", &["disk-fail 1 2"], 12_000, Level::Degraded, "offline log directory: /disk2 has failed"),
         (
