@@ -7,14 +7,17 @@ use lab_picture::{
     activity::Mark,
     frame::{Frame, Pace, PaceLabel},
     motion::Source,
+    rows::{Body, Picture},
 };
 use lab_runtime::{machine::Time, trace::Event, view::ClusterView};
 
-use super::{Lab, OpenLessonView, State, course::OpenLesson, quiz::Quiz, run_until};
+use super::{DirectedView, Lab, OpenLessonView, State, course::OpenLesson, quiz::Quiz, run_until};
 use crate::{backend::Backend, model};
 
 /// The wall-clock time between two snapshots while nothing departs or arrives. Countdowns show tenths of a second.
 const INTERVAL_MS: f64 = 100.0;
+/// The same time in a directed step, whose slider moves all the time.
+const STEP_INTERVAL_MS: f64 = 50.0;
 /// With more replicas, building and drawing the cluster's view takes so long that the interval is doubled.
 const MANY_REPLICAS: usize = 60;
 
@@ -27,6 +30,8 @@ pub(super) struct Redraws {
     /// The frame of the latest snapshot, and the latest one since.
     published: Rc<Frame>,
     latest: Option<Rc<Frame>>,
+    /// The directed step of the latest snapshot, if the cluster follows its run.
+    step: Option<Rc<DirectedView>>,
 }
 
 impl Redraws {
@@ -38,6 +43,14 @@ impl Redraws {
             && (self.is_large || !moves_log)
             && now.eq(then)
             && frame.travelling().eq(self.published.travelling())
+    }
+
+    /// Makes `frame` the latest one. Returns whether anything has moved since the one before.
+    fn move_to(&mut self, frame: Frame) -> bool {
+        let before = self.latest.as_ref().unwrap_or(&self.published);
+        let has_moved = frame.flights != before.flights || frame.slides != before.slides;
+        self.latest = Some(Rc::new(frame));
+        has_moved
     }
 }
 
@@ -58,12 +71,11 @@ impl Lab {
 
         let result = self.0.state.borrow_mut().advance(elapsed_ms);
         self.end_wait_if_due();
-        let frame = self.read(State::frame);
-        if self.read(|state| state.is_animated() && state.redraws.fits_snapshot(&frame)) {
-            self.0.state.borrow_mut().redraws.latest = Some(Rc::new(frame));
-            self.0.listeners.motion.emit(());
-        } else {
+        let frame = self.read(|state| state.step_frame().unwrap_or_else(|| state.frame()));
+        if !self.read(|state| state.is_animated() && state.redraws.fits_snapshot(&frame)) {
             self.publish();
+        } else if self.0.state.borrow_mut().redraws.move_to(frame) {
+            self.0.listeners.redraw_motion();
         }
         result.unwrap_or_else(|why| self.notify_error(why));
     }
@@ -88,9 +100,9 @@ impl Lab {
         self.read(|state| state.redraws.latest.clone())
     }
 
-    /// Sets the callback for the animation frames between two snapshots.
-    pub fn on_motion(&self, redraw: impl Fn() + 'static) {
-        self.0.listeners.motion.set(move |()| redraw());
+    /// Calls `redraw` when something has moved between two snapshots, for as long as the caller keeps it.
+    pub fn on_motion(&self, redraw: &Rc<dyn Fn()>) {
+        self.0.listeners.add_motion(redraw);
     }
 }
 
@@ -98,6 +110,11 @@ impl State {
     /// Returns the motion at the playhead.
     pub(super) fn frame(&self) -> Frame {
         self.timeline.player.playhead.frame(self.ctx.has_motion())
+    }
+
+    /// Returns the motion of a directed step's run over the picture of the latest snapshot.
+    fn step_frame(&self) -> Option<Frame> {
+        self.course.as_ref()?.step_frame(&self.redraws.step.as_ref()?.picture)
     }
 
     fn is_real(&self) -> bool {
@@ -133,8 +150,9 @@ impl State {
             self.timeline.player.observe_narrative(view, is_playing && self.speed() <= 1.0);
         }
         let follows_step_run = self.course.as_ref().and_then(OpenLesson::step_pace).is_some();
-        let frame = match course.and_then(|course| course.directed.as_ref()) {
-            Some(step) if follows_step_run => step.position.frame.clone(),
+        let step = if follows_step_run { course.and_then(|course| course.directed.clone()) } else { None };
+        let frame = match &step {
+            Some(step) => step.position.frame.clone(),
             _ if self.is_real() && !self.is_delayed() => Rc::default(),
             _ => Rc::new(self.frame()),
         };
@@ -143,6 +161,8 @@ impl State {
         let is_large = replicas.filter(|it| !model::is_internal_topic(&it.name.topic)).count() > MANY_REPLICAS;
         let wait_ms = if self.is_real() {
             2.0 * INTERVAL_MS
+        } else if step.as_ref().is_some_and(|step| !has_sliding_pin(&step.picture)) {
+            STEP_INTERVAL_MS
         } else if self.course.is_some() || self.timeline.shows_background() {
             // A lesson observes its goals with each snapshot, and background frames are drawn from the view.
             0.0
@@ -151,7 +171,7 @@ impl State {
         } else {
             INTERVAL_MS
         };
-        self.redraws = Redraws { wait_ms, is_large, published: frame.clone(), latest: None };
+        self.redraws = Redraws { wait_ms, is_large, published: frame.clone(), latest: None, step };
         frame
     }
 
@@ -237,4 +257,9 @@ impl State {
         self.playback.observe(&self.backend, &self.backend.events_since(before));
         result
     }
+}
+
+/// Whether a pin is on its way to its offset. That motion is part of the picture, and not of the frame.
+fn has_sliding_pin(picture: &Picture) -> bool {
+    picture.rows.iter().any(|row| matches!(&row.body, Body::Log(log) if log.pins.iter().any(|pin| pin.slide != 0.0)))
 }

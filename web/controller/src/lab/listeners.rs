@@ -2,7 +2,7 @@
 
 use std::{
     cell::{Cell, RefCell},
-    rc::Rc,
+    rc::{Rc, Weak},
 };
 
 use super::{Notification, Snapshot};
@@ -13,8 +13,8 @@ use super::{Notification, Snapshot};
 pub(super) struct Listeners {
     pub publish: Listener<Rc<Snapshot>>,
     pub notify: Listener<Notification>,
-    /// Redraws only what moves.
-    pub motion: Listener<()>,
+    /// The components that redraw only what moves.
+    motion: RefCell<Vec<Weak<dyn Fn()>>>,
     /// Whether a timer will render a live cluster's latest messages.
     pub is_render_scheduled: Cell<bool>,
     /// Whether the user has already been told that the simulation exceeded a limit and halted.
@@ -50,6 +50,17 @@ impl<T> Listener<T> {
 }
 
 impl Listeners {
+    pub(super) fn add_motion(&self, redraw: &Rc<dyn Fn()>) {
+        let mut all = self.motion.borrow_mut();
+        all.retain(|it| it.strong_count() > 0);
+        all.push(Rc::downgrade(redraw));
+    }
+
+    pub(super) fn redraw_motion(&self) {
+        let all = Vec::from_iter(self.motion.borrow().iter().filter_map(Weak::upgrade));
+        all.iter().for_each(|redraw| redraw());
+    }
+
     /// Returns `halt`, the message that the simulation has halted, unless it was already halted at the previous call.
     /// This way the user is told only once.
     pub(crate) fn new_halt(&self, halt: Option<String>) -> Option<String> {

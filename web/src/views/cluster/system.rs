@@ -11,10 +11,7 @@ use lab_runtime::view::ApplicationView;
 use yew::prelude::*;
 
 use super::{MapContext, buttons::ProcessButtons};
-use crate::views::{
-    drawing::{PictureProps, PictureView},
-    motion::use_moving_frame,
-};
+use crate::views::drawing::MovingPicture;
 
 /// More parts of either kind are folded into a count.
 const MAX_PARTS: usize = 12;
@@ -44,7 +41,7 @@ impl MapContext<'_> {
         let row = Row { id: ROW.into(), participant: Participant::default(), axis: None, body, notes: Vec::new() };
         let picture = Picture { rows: vec![row] };
         let staging = Staging { picture, frame: snapshot.frame.clone(), setting: Setting::Map, ..Staging::default() };
-        html! { <><MovingSystem staging={Rc::new(staging)} {buttons} {lit} view={snapshot.view.clone()} />{ for more }</> }
+        html! { <><MovingPicture staging={Rc::new(staging)} {buttons} {lit} view={snapshot.view.clone()} />{ for more }</> }
     }
 
     fn extras(&self, application: &ApplicationView) -> Html {
@@ -58,11 +55,4 @@ impl MapContext<'_> {
             </div>
         }
     }
-}
-
-/// Draws the system again in each frame between two snapshots, because its wires follow its flights.
-#[component]
-fn MovingSystem(props: &PictureProps) -> Html {
-    let staging = Rc::new(Staging { frame: use_moving_frame(&props.staging.frame), ..Staging::clone(&props.staging) });
-    html! { <PictureView {staging} ..props.clone() /> }
 }

@@ -13,7 +13,7 @@ use lab_lessons::format::scene::Part;
 use lab_runtime::view::ClusterView;
 use yew::prelude::*;
 
-pub(crate) use self::picture::{PictureProps, PictureView, SceneLandmarks};
+pub(crate) use self::picture::{MovingPicture, PictureView, SceneLandmarks};
 use crate::views::{motion::Layer, widgets::markdown::formatted};
 
 /// Paints a drawing, and adds what only the page has.

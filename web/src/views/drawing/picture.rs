@@ -18,7 +18,7 @@ use yew::prelude::*;
 use super::{Handle, Painter, callouts};
 use crate::{
     base::{dom::select, hooks::use_size},
-    views::widgets::parts::who,
+    views::{motion::use_moving_frame, widgets::parts::who},
 };
 
 /// The time in which the parts glide to the next step's places and the wires appear, with a margin.
@@ -96,6 +96,13 @@ pub(crate) fn PictureView(props: &PictureProps) -> Html {
             { props.children.clone() }
         </div>
     }
+}
+
+/// Shows a picture that has flights, and draws it again as they move between two snapshots.
+#[component]
+pub(crate) fn MovingPicture(props: &PictureProps) -> Html {
+    let staging = Rc::new(Staging { frame: use_moving_frame(&props.staging.frame), ..Staging::clone(&props.staging) });
+    html! { <PictureView {staging} ..props.clone() /> }
 }
 
 impl PictureProps {

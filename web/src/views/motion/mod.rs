@@ -74,12 +74,16 @@ fn Wires(WiresProps { wires, presses }: &WiresProps) -> Html {
 }
 
 /// Returns the newest frame, and renders the caller again for each frame between two snapshots. `frame` is the
-/// snapshot's own. Only one mounted component can use this hook, because `Lab::on_motion` keeps one callback.
+/// snapshot's own.
 #[hook]
 pub(crate) fn use_moving_frame(frame: &Rc<Frame>) -> Rc<Frame> {
     let lab = use_lab();
     let redraw = use_force_update();
-    use_effect_with(lab.clone(), |lab| lab.on_motion(move || redraw.force_update()));
+    use_effect_with(lab.clone(), |lab| {
+        let redraw: Rc<dyn Fn()> = Rc::new(move || redraw.force_update());
+        lab.on_motion(&redraw);
+        move || drop(redraw)
+    });
     lab.frame_since_snapshot().unwrap_or_else(|| frame.clone())
 }
 

@@ -96,6 +96,13 @@ impl OpenLesson {
         Some(shown.screen.map(|screen| shown.scheduler(&self.lesson).pace(screen)))
     }
 
+    /// Returns the run's motion over `picture`, while that is under way.
+    pub(in super::super) fn step_frame(&self, picture: &Picture) -> Option<Frame> {
+        let shown = self.shown()?;
+        let screen = shown.screen?;
+        Some(shown.scheduler(&self.lesson).frame(screen, picture, self.progress.evidence.view()))
+    }
+
     pub(super) fn moving_view(&self, shown: &Shown) -> DirectedView {
         let lesson = &self.lesson;
         let run = &shown.run;

@@ -28,7 +28,7 @@ use crate::{
         model::subject::Subject,
     },
     views::{
-        drawing::PictureView,
+        drawing::{MovingPicture, PictureView},
         scene::SceneView,
         widgets::{health::HealthLine, mirror::WholeMirror},
     },
@@ -89,7 +89,7 @@ pub(super) fn Stage(props: &StageProps) -> Html {
             <WholeMirror snapshot={snapshot.clone()} />
             if own(&lesson, course).is_some() || course.showing {
                 <div key="picture" class="dr-stage">
-                    <PictureView step={course.step} {staging} controls={elements} {scene} {lit} {onseek}>{ children }</PictureView>
+                    <MovingPicture step={course.step} {staging} controls={elements} {scene} {lit} {onseek}>{ children }</MovingPicture>
                 </div>
                 <scrubber::Scrubber key="scrubber" snapshot={snapshot.clone()} view={view.clone()} is_covered={props.is_covered} />
             } else if let Some(success) = drawn_success(view) {
@@ -155,5 +155,5 @@ pub(crate) fn StepPicture(StepPictureProps { snapshot, view, about, highlights }
     let lab = use_lab();
     let onseek = Some(use_callback(lab, |to, lab| lab.send(PlaybackCommand::SeekInStep(to))));
     let scene = scene_row(snapshot, &view.picture, about, highlights, None);
-    html! { <div class="dr-stage"><PictureView staging={Rc::new(staging(view))} {scene} {onseek} /></div> }
+    html! { <div class="dr-stage"><MovingPicture staging={Rc::new(staging(view))} {scene} {onseek} /></div> }
 }
