@@ -254,10 +254,20 @@ fn harms(checker: &Checker, place: Place, arrived: &[u64], time: &dyn Fn(&Anomal
     let harm = |(anomaly, kind): (Kind, HarmKind)| {
         let found = Vec::from_iter(anomalies.iter().filter(|it| it.kind == anomaly));
         let at = found.iter().map(|it| time(it)).max()?;
-        let records = found.iter().map(|it| u64::from(it.count)).sum();
+        let records = match kind {
+            // The checker compares only the neighbours in the order of sending.
+            HarmKind::Reordered => (0..arrived.len()).filter(|index| has_overtaken(arrived, *index)).count() as u64,
+            _ => found.iter().map(|it| u64::from(it.count)).sum(),
+        };
         Some(Harm { kind, place, records, at, rows: rows(kind, &found, arrived) })
     };
     kinds.into_iter().filter_map(harm).collect()
+}
+
+/// Whether the record at `index` arrived for the first time, and before one that was sent earlier.
+fn has_overtaken(arrived: &[u64], index: usize) -> bool {
+    let (before, rest) = arrived.split_at(index);
+    !before.contains(&rest[0]) && rest.iter().any(|later| *later < rest[0] && !before.contains(later))
 }
 
 fn rows(kind: HarmKind, anomalies: &[&Anomaly], arrived: &[u64]) -> Vec<Row> {
@@ -274,6 +284,7 @@ fn rows(kind: HarmKind, anomalies: &[&Anomaly], arrived: &[u64]) -> Vec<Row> {
     };
     let is_marked = |index: usize| match kind {
         HarmKind::Duplicated => is_repeat(index),
+        HarmKind::Reordered => has_overtaken(arrived, index),
         _ => harmed.contains(&arrived[index]),
     };
     let shown = Row::from_iter((start..arrived.len()).take(SHOWN).map(|index| (arrived[index], is_marked(index))));

@@ -22,6 +22,8 @@ pub struct Plan {
     pub faults: u32,
     /// The fault of `kafka-lab chaos` that does the same to a real program.
     pub(crate) chaos: Option<&'static str>,
+    /// Whether that fault is another one, which only tests the same weakness.
+    pub(crate) is_chaos_different: bool,
     /// Whether a team sees this only now and then, unlike a restart or a crash.
     pub(crate) is_rare: bool,
     /// Where the plan looks for harm.
@@ -118,6 +120,7 @@ const WRITING: Plan = Plan {
     subject: "",
     faults: 1,
     chaos: None,
+    is_chaos_different: false,
     is_rare: false,
     place: Place::Log,
     needs: Need::Nothing,
@@ -140,6 +143,7 @@ pub(crate) static PLANS: [Plan; 21] = [
         summary: "the leader is restarted",
         subject: "One clean restart",
         chaos: Some("leader-crash"),
+        is_chaos_different: true,
         steps: &[
             (At(10_000), "stop LEADER", "The leader, broker LEADER, shuts down cleanly."),
             (At(50_000), "start LEADER", "Broker LEADER starts again."),
@@ -180,6 +184,7 @@ pub(crate) static PLANS: [Plan; 21] = [
         summary: "a new group starts late",
         subject: "A new consumer group",
         chaos: Some("new-partitions"),
+        is_chaos_different: true,
         shape: Shape::NewGroup,
         setup: "A.runs=later",
         steps: &[(At(10_000), "start A", "Consumer A starts.")],
@@ -225,6 +230,7 @@ pub(crate) static PLANS: [Plan; 21] = [
         subject: "A crash just after a commit",
         shape: Shape::Session,
         chaos: Some("crash-before-output"),
+        is_chaos_different: true,
         // A consumer that is never idle has a record in progress whenever a timer commits.
         steps: &[
             (At(10_000), "consumer A processing 900", "Consumer A now needs 900 ms for a record."),
@@ -267,6 +273,7 @@ pub(crate) static PLANS: [Plan; 21] = [
         summary: "the leader is cut off from the cluster",
         subject: "An isolated leader",
         chaos: Some("leader-crash"),
+        is_chaos_different: true,
         is_rare: true,
         needs: Need::OtherBrokers,
         steps: &[
@@ -325,6 +332,7 @@ pub(crate) static PLANS: [Plan; 21] = [
         summary: "a slow link, then a restart",
         subject: "A restart behind a slow link",
         chaos: Some("retriable-error"),
+        is_chaos_different: true,
         faults: 2,
         steps: &[
             (At(9000), "slow LEADER P1 700", "The link between the producer and the leader becomes slow."),

@@ -255,6 +255,7 @@ pub fn chaos(settings: &Settings, plan: Option<&Plan>) -> String {
 /// Returns the words that introduce the [`chaos`] command of `plan`.
 pub fn chaos_lead(plan: &Plan) -> &'static str {
     match plan.chaos {
+        Some(_) if plan.is_chaos_different => "Test your program for the same weakness, with another fault:",
         Some(_) => "Try this fault on your program:",
         None => "chaos cannot inject this fault. It tries its own faults on your program with:",
     }

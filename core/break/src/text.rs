@@ -75,6 +75,9 @@ pub(crate) fn ending(plan: &Plan, harm: &Harm, measures: &Measures, settings: &S
                 " With acks=1, the leader acknowledges a record before its followers have it."
             } else if plan.name == "stale-replica" && is(settings, Key::UncleanLeaderElection, Word::True) {
                 " The unclean election made the stale replica the leader, and the others truncated their logs to match it."
+            } else if plan.name == "lone-leader-disk" && number(settings, Key::MinInsyncReplicas) == 1 {
+                " With min.insync.replicas=1, no follower was eligible to lead. The empty leader was elected again, and the \
+                 followers truncated their logs to match it."
             } else {
                 ""
             };
@@ -82,6 +85,9 @@ pub(crate) fn ending(plan: &Plan, harm: &Harm, measures: &Measures, settings: &S
         }
         (HarmKind::Lost, Place::Consumer) => {
             let cause = match settings.get(Key::Commit).value {
+                _ if plan.shape == Shape::NewGroup && is(settings, Key::AutoOffsetReset, Word::Latest) => {
+                    " With auto.offset.reset=latest, a new group starts at the end of the log."
+                }
                 _ if plan.shape != Shape::Session => "",
                 Value::Word(Word::Background) => " The background commit covered a record that was still in progress.",
                 _ => " The consumer had committed their offsets before it processed them.",
@@ -109,7 +115,8 @@ pub(crate) fn ending(plan: &Plan, harm: &Harm, measures: &Measures, settings: &S
         }
         (HarmKind::Blocked, Place::Consumer) => format!("The consumer has processed none of {records}."),
         (HarmKind::Blocked, _) if measures.failed_sends > 0 => {
-            format!("The producer has reported {} to the application.", count(measures.failed_sends, "failed send"))
+            let failed = count(measures.failed_sends, "failed send");
+            format!("The producer has reported {failed} to the application, which must send again or risk a loss.")
         }
         (HarmKind::Blocked, _) => {
             format!("No record was acknowledged for {}, while {records} waited.", tenths(measures.pause_ms))
@@ -195,13 +202,33 @@ pub fn without_findings(reading: &Reading, report: &Report, verdict: Verdict) ->
     } else {
         ""
     };
+    let topic = presumed_topic(reading);
     [
         format!("No weak setting found with up to {}", count(report.max_faults, "fault")),
         format!(
-            "In {plans}, your settings did no worse than the recommended ones. This does not show that they are safe: the lab \
-             did not check your code, or try every sequence of faults.{spring}"
+            "In {plans}, your settings did no worse than the recommended ones.{topic} This does not show that they are \
+             safe: the lab did not check your code, or try every sequence of faults.{spring}"
         ),
     ]
+}
+
+/// Returns a space and the sentences on the replication that the input leaves open, or nothing if it decides that. The runs
+/// then have better values than Kafka's defaults (`default.replication.factor` and `min.insync.replicas`).
+fn presumed_topic(reading: &Reading) -> String {
+    let presumed = |key: Key| {
+        let mut all = reading.subjects.iter().map(|subject| subject.settings.get(key));
+        let open =
+            all.find(|it| matches!(it.origin, Origin::Assumed | Origin::Chosen) && it.value != Value::Number(1))?;
+        Some(setting(key, open.value))
+    };
+    let presumed = Vec::from_iter([Key::ReplicationFactor, Key::MinInsyncReplicas].into_iter().filter_map(presumed));
+    if presumed.is_empty() {
+        return String::new();
+    }
+    format!(
+        " That holds only if your topic has {}, where Kafka's default is 1. To check, add the output of kafka-topics --describe.",
+        presumed.join(" and ")
+    )
 }
 
 /// Returns a setting as `key=value`, or in words if Kafka has no such key.

@@ -1,6 +1,6 @@
 //! The details of findings: their repairs, their narratives and their scenarios.
 
-use lab_break::{Finding, HarmKind, Report, SEED, Threads, search, shown, text};
+use lab_break::{Finding, HarmKind, Report, SEED, Threads, Verdict, search, shown, text};
 use lab_settings::{File, Key, Options, Origin, Setting, Value, Word, read};
 use lab_sim::sim::{Outcome, Scenario, World};
 
@@ -140,4 +140,29 @@ fn a_finding_is_reported_before_the_search_ends() {
         search(&reading.settings(), 1, None, &mut |it| first = first.or((!it.findings.is_empty()).then_some(it.runs)));
     assert_eq!(first, Some(2), "the user's run and the recommended one");
     assert!(report.unwrap().is_complete);
+}
+
+#[test]
+fn a_verdict_names_the_replication_that_it_presumes() {
+    let caveat = |text| {
+        let reading = read(&[File { name: "", text }], &Options::default()).unwrap();
+        text::without_findings(&reading, &Report::default(), Verdict::NothingFound)[1].clone()
+    };
+    assert!(caveat("acks=all").contains("only if your topic has replication.factor=3 and min.insync.replicas=2"));
+    assert!(
+        !caveat("Topic: orders PartitionCount: 1 ReplicationFactor: 3 Configs: min.insync.replicas=2")
+            .contains("only if")
+    );
+}
+
+#[test]
+fn each_record_that_overtook_another_is_counted_and_marked() {
+    let report = report("acks=1", &[], 2);
+    let harm = &report.findings.iter().find(|it| it.harm.kind == HarmKind::Reordered).unwrap().harm;
+    let arrived = &harm.rows[1];
+    for (index, (number, is_marked)) in arrived.iter().enumerate() {
+        let has_overtaken = arrived[index..].iter().any(|(later, _)| later < number);
+        assert!(*is_marked || !has_overtaken, "{arrived:?}");
+    }
+    assert!(harm.records >= arrived.iter().filter(|(_, is_marked)| *is_marked).count() as u64, "{harm:?}");
 }

@@ -82,6 +82,10 @@ async fn on_a_phone_a_search_can_be_cancelled_and_an_assumption_changed() {
 
     page.press_button("Examples, and what you can paste").await;
     page.press_button("The recommended settings").await;
+    page.press_button("Restore my text").await;
+    until_shown(&page, "document.querySelector('textarea').value", "acks=some").await;
+    page.press_button("Examples, and what you can paste").await;
+    page.press_button("The recommended settings").await;
     assert!(page.is_fully_visible(".bk-go .is-primary").await);
     page.press_button("Break them").await;
     page.press_button("Cancel").await;
@@ -92,6 +96,8 @@ async fn on_a_phone_a_search_can_be_cancelled_and_an_assumption_changed() {
         (document.querySelector('[aria-label=commit]'))";
     page.eval(commit_before).await;
     until_shown(&page, MAIN, "One consumer crash leaves").await;
+    page.press_button("Apply to my settings, and check again").await;
+    until_shown(&page, MAIN, "make them yourself: commits after processing.").await;
     assert_eq!(page.eval("document.documentElement.scrollWidth <= innerWidth").await, true);
     page.close().await;
 }

@@ -2,8 +2,8 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_break::{Report, link};
-use lab_settings::{Client, Error, File, Key, Options, Origin, Reading, Setting, Value, read, rewrite};
+use lab_break::{Report, link, text};
+use lab_settings::{Client, EXAMPLES, Error, File, Key, Options, Origin, Reading, Setting, Value, read, rewrite};
 use yew::prelude::*;
 
 use super::backend::{Job, RunningWorker};
@@ -24,6 +24,10 @@ pub(crate) struct Breaking {
     pub shared: Option<String>,
     /// Whether the search follows a press that has applied all changes.
     pub is_repaired: bool,
+    /// The changes of that press for which the text had no place.
+    pub unwritten: Vec<String>,
+    /// The user's own files and options, while an example has replaced them.
+    pub replaced: Option<(Vec<String>, Options)>,
     /// What the files come to, or `None` while they are empty.
     pub reading: Option<Result<Rc<Reading>, Error>>,
     pub max_faults: u32,
@@ -49,6 +53,8 @@ pub(crate) enum Edit {
     AddFile,
     /// Replaces all files.
     Example(&'static str),
+    /// Brings back the files that an example has replaced.
+    Restore,
     Choose(Key, Value),
     UndoChoices,
     Client(Option<Client>),
@@ -73,6 +79,8 @@ impl Default for Breaking {
             options: Options::default(),
             shared: None,
             is_repaired: false,
+            unwritten: Vec::new(),
+            replaced: None,
             reading: None,
             max_faults: USUAL_FAULTS,
             search: Search::NotStarted,
@@ -139,9 +147,12 @@ impl Breaking {
 
         self.files = rewritten.texts;
         self.options.overrides.retain(|it| edits.iter().all(|edit| edit.key != it.key));
+        self.unwritten.clear();
         for edit in edits.iter().filter(|edit| edit.rewrite().is_none_or(|it| rewritten.left.contains(&it))) {
             self.choose(edit.key, edit.to);
+            self.unwritten.push(text::setting(edit.key, edit.to));
         }
+        self.unwritten.dedup();
 
         self.reread();
         self.start(self.max_faults);
@@ -187,8 +198,17 @@ impl Reducible for Breaking {
             }
             Edit::AddFile => next.files.push(String::new()),
             Edit::Example(text) => {
-                next = Self { files: vec![text.into()], searches: next.searches, ..Self::default() };
+                let is_own = |file: &String| !file.trim().is_empty() && EXAMPLES.iter().all(|it| it.text != file);
+                let own = next.files.iter().any(is_own).then_some((next.files, next.options));
+                let replaced = own.or(next.replaced);
+                next = Self { files: vec![text.into()], replaced, searches: next.searches, ..Self::default() };
                 next.reread();
+            }
+            Edit::Restore => {
+                if let Some(replaced) = next.replaced.take() {
+                    (next.files, next.options) = replaced;
+                    next.reread();
+                }
             }
             Edit::Choose(key, value) => {
                 next.choose(key, value);

@@ -110,9 +110,16 @@ fn status(state: &State, caveat: String, share: Option<Html>) -> Html {
         None if state.is_repaired => "See the changed settings",
         None => "Edit the settings",
     };
+    let applied = match state.unwritten.join(", ") {
+        _ if !state.is_repaired => String::new(),
+        unwritten if unwritten.is_empty() => "The changes are applied. ".into(),
+        unwritten => format!(
+            "Your text has no place for these changes, so make them yourself: {unwritten}. This search includes them. "
+        ),
+    };
     html! {
         <div class="bk-lead">
-            <span role="status">if state.is_repaired { { "The changes are applied. " } }{ text }</span>{ " " }
+            <span role="status">{ applied }{ text }</span>{ " " }
             if state.search == Search::Running {
                 <progress aria-label="Search" max={report.plans.to_string()} {value} />
                 <button class="bk-link" onclick={on(state, || Edit::Cancel)}>{ "Cancel" }</button>

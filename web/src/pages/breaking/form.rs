@@ -59,6 +59,7 @@ pub(super) fn Form(ScreenProps { state }: &ScreenProps) -> Html {
             <div class="bk-go">
                 <button class="ui-button is-primary" disabled={state.read().is_none()} onclick={start}><Glyph name="bolt" />{ "Break them" }</button>
                 <span>
+                    if state.replaced.is_some() { <button class="bk-link" onclick={on(state, || Edit::Restore)}>{ "Restore my text" }</button>{ " · " } }
                     if state.files.len() < MAX_FILES { <button class="bk-link" onclick={on(state, || Edit::AddFile)}>{ "Add another file" }</button>{ " · " } }
                     <button class="bk-link" aria-expanded={is_help_open.to_string()} onclick={toggles(&is_help_open)}>{ "Examples, and what you can paste" }</button>
                 </span>
