@@ -238,7 +238,9 @@ fn describe_election(turn: &Turn) -> String {
             format!("Kafka elects broker {leader}. It was among the last in sync, so it has every confirmed order.")
         }
         Some(ElectionBasis::LastKnown) => {
-            format!("Kafka elects broker {leader}, **the last leader**, without checking what it has.")
+            // `PartitionChangeBuilder.electAnyLeader` tries the last known leader whatever that setting is (KIP-966).
+            let despite = if state.allows_unclean_election { "" } else { " The ban on unclean elections allows this." };
+            format!("Kafka elects broker {leader}, **the last leader**, without checking what it has.{despite}")
         }
         Some(ElectionBasis::Isr) | None => format!(
             "Kafka notices that the leader is gone, and elects broker {leader}, the next in line. It does not check \

@@ -19,6 +19,8 @@ use crate::{
 const READING_MS: u32 = 900;
 const WORD_MS: u32 = 240;
 
+const FINISH: &str = "Finish lets time run on to the result, and the owner repairs any damage.";
+
 #[derive(Clone, Debug, PartialEq)]
 pub struct Screen {
     /// The goal, in three parts. The second is stressed.
@@ -145,10 +147,8 @@ impl Game {
             Some(hint) => hint,
             None if is_first && self.level.number == 1 => self.level.tip.clone(),
             None if is_first => format!("{} You can win with {}.", self.level.tip, count(self.level.par, "move")),
-            None if is_last && can_move => {
-                "Last chance for a move. Finish shows what lasts once the owner has repaired the cluster.".into()
-            }
-            None if is_last => "Finish shows what lasts once the owner has repaired the cluster.".into(),
+            None if is_last && can_move => format!("Last chance for a move. {FINISH}"),
+            None if is_last => FINISH.into(),
             None => String::new(),
         };
 
@@ -171,8 +171,10 @@ impl Game {
             true => (Mood::Replaying, format!("Replay of your moves. Defence: {}", self.level.defence.name)),
             false => (Mood::Repairing, "Time runs on".into()),
         };
+        let is_paused = self.mode == Mode::Watching { is_automatic: false };
         Panel {
             heading,
+            badge: if is_paused { "Paused".into() } else { String::new() },
             primary: Some(control("Next", Command::Next)),
             others: vec![control("Skip", Command::Skip)],
             ..self.telling(mood)

@@ -17,8 +17,8 @@ use crate::{
     views::widgets::markdown::formatted,
 };
 
-const CONCLUSION: &str = "Most clusters use the first ten defences, and accept the risk of level 11 rather than flush every write. \
-    Can your own service lose a record?";
+const CONCLUSION: &str = "Begin with three replicas in three racks, `acks=all` and `min.insync.replicas=2`. Flushing every write is rarely \
+    worth its cost. Can your own service lose a record?";
 const TIMEOUTS: &str = "Every turn ran the lab's real broker code, on a simulated network and disks. Two timeouts were shortened: `replica.lag.time.max.ms` from 30 to \
     10 seconds, and `session.timeout.ms` from 45 to 6.";
 
@@ -48,7 +48,7 @@ pub(super) fn Ending(EndingProps { saved }: &EndingProps) -> Html {
             <section class="lr-panel is-defended" aria-label="Result">
                 <div class="lr-story">
                     <h2>{ score }</h2>
-                    <p>{ if open.is_some() { "Each win adds its fault, its defence and its lesson to this list." } else { CONCLUSION } }</p>
+                    <p>{ formatted(if open.is_some() { "Each win adds its fault, its defence and its lesson to this list." } else { CONCLUSION }) }</p>
                     <p class="lr-aside">{ formatted(TIMEOUTS) }</p>
                 </div>
                 <div class="lr-controls">

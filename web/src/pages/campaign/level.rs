@@ -22,7 +22,7 @@ use crate::{
 
 /// The delay after which the game simulates the next stop. By then, the browser has painted the current one.
 const LOOK_AHEAD_MS: u32 = 60;
-/// A press must not dismiss a result, or a stop that a replay has just reached, unread. The main button waits for this long.
+/// A press must not dismiss a result, or a stop that a replay has just reached, unread. The buttons wait for this long.
 const RESULT_GUARD_MS: f64 = 600.0;
 
 #[derive(Properties, PartialEq)]
@@ -52,7 +52,9 @@ pub(super) fn LevelPage(props: &LevelProps) -> Html {
         move |command: Command, ()| {
             game.borrow_mut().send(command);
             *commands.borrow_mut() += 1;
-            if matches!(command, Command::Tick) || matches!(command, Command::Next) && game.borrow().has_ended() {
+            if matches!(command, Command::Tick)
+                || matches!(command, Command::Next | Command::Skip) && game.borrow().has_ended()
+            {
                 *guarded_until.borrow_mut() = js_sys::Date::now() + RESULT_GUARD_MS;
             }
             // Most buttons disappear when they are pressed, and would take the keyboard focus with them.

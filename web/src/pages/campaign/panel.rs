@@ -27,7 +27,7 @@ pub(super) struct PanelProps {
     pub solution: Option<String>,
     pub send: Callback<Command>,
     pub primary: NodeRef,
-    /// Returns whether the main button must ignore a press.
+    /// Returns whether a button must ignore a press.
     pub is_guarded: Callback<(), bool>,
 }
 
@@ -59,7 +59,7 @@ pub(super) fn PanelView(props: &PanelProps) -> Html {
             </div>
             <div class="lr-controls">
                 { main_button(props) }
-                <>{ for panel.others.iter().map(|it| control(it, send)) }</>
+                <>{ for panel.others.iter().map(|it| control(it, props)) }</>
                 if let Some(moves) = challenge { <ChallengeButton class="lr-quiet" place={CampaignPlace::Level { number: level.number, moves: Some(moves) }} /> }
             </div>
         </section>
@@ -84,7 +84,7 @@ fn main_button(props: &PanelProps) -> Html {
     html! { <button class="ui-button is-primary" ref={props.primary.clone()} {onclick}>{ label }<Glyph name="right" /></button> }
 }
 
-fn control(control: &Control, send: &Callback<Command>) -> Html {
+fn control(control: &Control, props: &PanelProps) -> Html {
     let command = control.command;
     let (glyph, class) = match command {
         Command::Undo => ("replay", None),
@@ -93,8 +93,15 @@ fn control(control: &Control, send: &Callback<Command>) -> Html {
         Command::Defend => ("prev", Some("lr-wide")),
         _ => ("prev", Some("lr-restart")),
     };
+    let (send, is_guarded) = (props.send.clone(), props.is_guarded.clone());
+    // A result puts its own buttons where Skip was.
+    let onclick = move |_| {
+        if command == Command::Skip || !is_guarded.emit(()) {
+            send.emit(command);
+        }
+    };
     html! {
-        <button class={classes!("lr-quiet", class)} aria-disabled={(!control.is_enabled).then_some("true")} onclick={send.reform(move |_| command)}>
+        <button class={classes!("lr-quiet", class)} aria-disabled={(!control.is_enabled).then_some("true")} {onclick}>
             <Glyph name={glyph} />{ control.label }
         </button>
     }
