@@ -1,8 +1,8 @@
 //! Finds, focuses and reveals the page's elements. A missing element is never an error.
 
 use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
-use yew::NodeRef;
+use web_sys::{Element, Event, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
+use yew::{NodeRef, TargetCast};
 
 pub(crate) fn element(selector: &str) -> Option<HtmlElement> {
     gloo::utils::document().query_selector(selector).ok()??.dyn_into().ok()
@@ -45,6 +45,11 @@ pub(crate) fn jump_to(node: &NodeRef) {
 /// Scrolls as little as brings the element `selector` into view.
 pub(crate) fn reveal(selector: &str) {
     element(selector).inspect(|found| reveal_element(found));
+}
+
+/// Brings a `details` element into view when it has opened, because its content may begin below the edge of its pane.
+pub(crate) fn reveal_if_open(toggle: Event) {
+    toggle.target_dyn_into::<Element>().filter(|it| it.has_attribute("open")).inspect(reveal_element);
 }
 
 pub(crate) fn reveal_element(element: &Element) {

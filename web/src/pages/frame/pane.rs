@@ -14,7 +14,7 @@ use super::{
     summary::Summary,
 };
 use crate::{
-    base::icon::Glyph,
+    base::{dom::reveal_if_open, icon::Glyph},
     pages::site::path_place,
     state::{
         context::{chooses, sends, use_choose, use_lab},
@@ -175,7 +175,7 @@ pub(super) fn goals(lesson: &Lesson, course: &OpenLessonView, is_shown: bool) ->
         // Only goals of lessons without scenes have hints.
         let hints = lesson.words.items(&key).iter().filter(|_| is_shown && !goal.met);
         let hints = hints.map(
-            |hint| html! { <details><summary>{ "Hint" }</summary>{ formatted(&course.variables.fill_known_sentences(hint)) }</details> },
+            |hint| html! { <details ontoggle={reveal_if_open}><summary>{ "Hint" }</summary>{ formatted(&course.variables.fill_known_sentences(hint)) }</details> },
         );
         let (glyph, state) = if goal.met { ("done", ", met") } else { ("todo", ", not met") };
         let is_missed = goal.broken && !goal.met;

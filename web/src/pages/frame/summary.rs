@@ -14,7 +14,7 @@ use super::{
     prose::Prose,
 };
 use crate::{
-    base::{handlers::handler, icon::Glyph, route::BREAK},
+    base::{dom::reveal_if_open, handlers::handler, icon::Glyph, route::BREAK},
     pages::{breaking, campaign},
     state::{
         challenge,
@@ -58,10 +58,10 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     let notes = html! {
         <>
             if words.has("simplified") {
-                <details><summary>{ formatted(words.heading("simplified")) }</summary>{ prose.paragraphs(words.paragraphs("simplified")) }</details>
+                <details ontoggle={reveal_if_open}><summary>{ formatted(words.heading("simplified")) }</summary>{ prose.paragraphs(words.paragraphs("simplified")) }</details>
             }
             if has_exercise || can_go_live || words.has("for-real") {
-                <details><summary>{ exercise::TITLE }</summary>
+                <details ontoggle={reveal_if_open}><summary>{ exercise::TITLE }</summary>
                     if has_exercise { <ExerciseNote /> } else { { prose.paragraphs(words.paragraphs("for-real")) } }
                     if can_go_live { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on real brokers" }</a></p> }
                 </details>
@@ -88,14 +88,14 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             }
             if lesson.what_if.is_some() { <WhatIfTable variables={course.variables.clone()} watching={props.watching} /> }
             if !course.questions.is_empty() {
-                <details><summary>{ "Check your understanding" }</summary>
+                <details ontoggle={reveal_if_open}><summary>{ "Check your understanding" }</summary>
                     <Questions questions={course.questions.clone()} active={course.active.as_ref().map(|active| active.name.clone())} />
                     if let Some(active) = &course.active { <QuestionForm active={active.clone()} layout={Layout::Pane} />{ evidence::list(active, &mut prose) } }
                 </details>
             }
             { notes }
             if !lesson.sources.is_empty() {
-                <details><summary>{ "Sources" }</summary><ul>{ for lesson.sources.iter().map(|source| html! { <li>{ filled(source) }</li> }) }</ul></details>
+                <details ontoggle={reveal_if_open}><summary>{ "Sources" }</summary><ul>{ for lesson.sources.iter().map(|source| html! { <li>{ filled(source) }</li> }) }</ul></details>
             }
         </div>
     }

@@ -30,12 +30,10 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let (lab, heading, saved) = (use_lab(), use_heading(), use_saved_progress());
     let options = use_state(|| {
         let level = LEVELS.iter().find(|(letter, _)| *letter == interview.attempt.level).unwrap_or(&LEVELS[0]).0;
-        InterviewOptions {
-            level: level.into(),
-            modules: all_modules(),
-            minutes: MINUTES[1],
-            ..InterviewOptions::default()
-        }
+        // A beginner who is taking the course cannot know the topics that it has yet to teach.
+        let started = started_modules(&saved);
+        let modules = if level == LEVELS[0].0 && !started.is_empty() { started } else { all_modules() };
+        InterviewOptions { level: level.into(), modules, minutes: MINUTES[1], ..InterviewOptions::default() }
     });
     let has_clock = use_state(|| false);
     let loading = use_state(Loading::default);
@@ -76,6 +74,9 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let missed = due.iter().filter(|answer| !answer.right).count();
     let note = match options.modules.len() {
         0 => "Select at least one topic.".into(),
+        count if count < readiness.topics.len() && options.modules == started_modules(&saved) => {
+            format!("{count} of {} topics: those that you have started.", readiness.topics.len())
+        }
         count => format!("{count} of {} topics. New and weak ones come first.", readiness.topics.len()),
     };
     html! {
@@ -130,16 +131,10 @@ fn focus_review(_: MouseEvent) {
 fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readiness, saved: &SavedProgress) -> Html {
     let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**options).clone() };
     let shortcut = |label: &str, modules| html! { <button type="button" class="ui-quiet" onclick={sets(options, with(modules))}>{ label }</button> };
-    let mut started = BTreeSet::new();
-    let mut weak = BTreeSet::new();
-    for topic in &readiness.topics {
-        if course_entries().iter().any(|it| it.module == topic.name && saved.lessons.contains_key(it.name)) {
-            started.insert(topic.name.to_owned());
-        }
-        if topic.standing() == Standing::Weak {
-            weak.insert(topic.name.to_owned());
-        }
-    }
+    let started = started_modules(saved);
+    let weak = BTreeSet::from_iter(
+        readiness.topics.iter().filter(|topic| topic.standing() == Standing::Weak).map(|topic| topic.name.to_owned()),
+    );
 
     let tile = |topic: &Topic| {
         let checked = options.modules.contains(topic.name);
@@ -165,6 +160,13 @@ fn topic_choices(options: &UseStateHandle<InterviewOptions>, readiness: &Readine
             { topics::rule() }
         </fieldset>
     }
+}
+
+/// Returns the topics of which the learner has opened a lesson.
+fn started_modules(saved: &SavedProgress) -> BTreeSet<String> {
+    let is_started =
+        |module: &String| course_entries().iter().any(|it| it.module == *module && saved.lessons.contains_key(it.name));
+    all_modules().into_iter().filter(is_started).collect()
 }
 
 fn all_modules() -> BTreeSet<String> {

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     base::{
-        dom::{exists, reveal},
+        dom::{exists, reveal, reveal_if_open},
         hooks::use_window_width,
     },
     state::{context::use_lab, lab::OpenLessonView},
@@ -74,11 +74,11 @@ pub(in super::super) fn StepText(StepTextProps { course, playing, pointed }: &St
             </div>
             if let Some(code) = code {
                 <div class="dr-wide">{ snippet(code) }</div>
-                <details class="dr-more dr-narrow"><summary>{ "Code" }</summary>{ snippet(code) }</details>
+                <details class="dr-more dr-narrow" ontoggle={reveal_if_open}><summary>{ "Code" }</summary>{ snippet(code) }</details>
             }
             { knobs::tries(&captions, step, view) }
             if let Some((label, text)) = aside {
-                <details class="dr-more dr-aside"><summary>{ formatted(label) }</summary><p>{ prose.render(text) }</p></details>
+                <details class="dr-more dr-aside" ontoggle={reveal_if_open}><summary>{ formatted(label) }</summary><p>{ prose.render(text) }</p></details>
             }
         </>
     }
