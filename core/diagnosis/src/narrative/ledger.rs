@@ -70,7 +70,7 @@ impl LossLedger {
     }
 
     pub(super) fn lost(&self, period: RangeInclusive<Time>, producer: Option<NodeId>) -> Option<u64> {
-        let (since, now) = (*period.start(), *period.end());
+        let (since, now) = period.clone().into_inner();
         let losses = || self.losses.iter().filter(|it| period.contains(&it.at));
         let lost: i64 = losses().filter(|it| producer.is_none() || it.producer == producer).map(|it| it.records).sum();
 

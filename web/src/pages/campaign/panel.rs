@@ -93,7 +93,8 @@ fn control(control: &Control, props: &PanelProps) -> Html {
         Command::Defend => ("prev", Some("lr-wide")),
         _ => ("prev", Some("lr-restart")),
     };
-    let (send, is_guarded) = (props.send.clone(), props.is_guarded.clone());
+    let send = props.send.clone();
+    let is_guarded = props.is_guarded.clone();
     // A result puts its own buttons where Skip was.
     let onclick = move |_| {
         if command == Command::Skip || !is_guarded.emit(()) {
