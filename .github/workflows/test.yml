@@ -60,7 +60,7 @@ jobs:
       - if: github.event_name == 'schedule'
         run: |
           cargo install --locked --debug geckodriver@0.37.1 trunk@0.21.14
-          HOME=/root .ci/run page binary snippets challenges journeys trunk
+          HOME=/root .ci/run page binary native lessons snippets challenges journeys trunk
 
   macos:
     if: github.event_name != 'schedule'

@@ -60,7 +60,8 @@ const STAGES: &[Stage] = &[
     stage("frameworks", Full, Foreground, stages::frameworks),
     stage("cluster", Quick, Foreground, |sh| complete(native::cluster(sh))),
     stage("cargo-test", Given, Foreground, stages::cargo_test),
-    stage("native", Extended, Foreground, |sh| complete(native::remaining(sh))),
+    stage("manual", Extended, Foreground, |sh| complete(native::manual(sh))),
+    stage("native", Full, Foreground, |sh| complete(native::remaining(sh))),
     // After the real clusters, whose idle time the background stages use.
     stage("core", Quick, Foreground, stages::core),
     stage("examples", Full, Foreground, stages::examples),
@@ -75,7 +76,7 @@ const STAGES: &[Stage] = &[
     stage("lint", Extended, Background, stages::lint),
     stage("web", Extended, Background, stages::web),
     // Early, because it has the longest single test.
-    stage("lessons", Extended, Background, stages::lessons),
+    stage("lessons", Full, Background, stages::lessons),
     stage("clippy", Extended, Background, stages::clippy),
     stage("docs", Full, Background, |sh| complete(Ok(cargo::doc(sh).run()?))),
     stage("compat", Extended, Background, |_| complete(compat::check(&Build::Checked.binary()))),

@@ -53,6 +53,13 @@ async fn pasted_settings_give_a_finding_that_plays_to_its_end_and_keeps_no_secre
 
     page.press_button("Apply to my settings, and check again").await;
     until_shown(&page, MAIN, "No weak setting found").await;
+
+    // The text has no topic, so a change of that cannot be written into it.
+    page.eval(r#"(menu => { menu.value = 'min.insync.replicas=1'; menu.dispatchEvent(new Event('change', { bubbles: true })); })
+        (document.querySelector('[aria-label="min.insync.replicas"]'))"#).await;
+    page.press_button("Apply to my settings, and check again").await;
+    until_shown(&page, MAIN, "make them yourself: min.insync.replicas=2.").await;
+    until_shown(&page, MAIN, "only if your topic has").await;
     follow(&page, "See the changed settings").await;
     until_shown(&page, "document.querySelector('textarea')?.value", &format!("acks=all\nssl.key.password={SECRET}"))
         .await;
@@ -96,8 +103,6 @@ async fn on_a_phone_a_search_can_be_cancelled_and_an_assumption_changed() {
         (document.querySelector('[aria-label=commit]'))";
     page.eval(commit_before).await;
     until_shown(&page, MAIN, "One consumer crash leaves").await;
-    page.press_button("Apply to my settings, and check again").await;
-    until_shown(&page, MAIN, "make them yourself: commits after processing.").await;
     assert_eq!(page.eval("document.documentElement.scrollWidth <= innerWidth").await, true);
     page.close().await;
 }

@@ -1,7 +1,7 @@
-//! The integration tests of the `native` package, divided between the stages `cluster` and `native`.
+//! The integration tests of the `native` package, divided between the stages `cluster`, `manual` and `native`.
 //!
-//! Only the tests of `cluster` are listed. The `native` stage runs every test that `cluster` does not, so a new test
-//! cannot be left out of both.
+//! Only the suite's tests for the first two are listed. The `native` stage runs all others, so a new test cannot be left
+//! out of all three.
 
 use anyhow::{Result, ensure};
 use xshell::{Cmd, Shell};
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{cargo, lab::Build, peer};
 
-/// The test executable that the two stages share.
+/// The test executable that the stages share.
 const SUITE: &str = "suite";
 
 /// The test executables that `cluster` runs whole. Plain `cargo test` runs them too.
@@ -36,6 +36,9 @@ const CLUSTER: &[&str] = &[
 /// The exceptions to [`CLUSTER`], which use kcat or an S3 server.
 const EXCEPTIONS: &[&str] = &["cluster::kcat_", "cluster::tiered::"];
 
+/// The tests of the suite that `manual` runs: those of the data that releases have stored.
+const KEPT: &str = "kept::";
+
 /// The tests that run after all others. They run commands as a reader types them, with timeouts that a JVM misses if it
 /// starts beside many others.
 const LAST: [&str; 2] =
@@ -48,35 +51,52 @@ pub(super) fn cluster(sh: &Shell) -> Result<()> {
     Ok(suite.and(whole)?)
 }
 
-/// The `native` stage: all other tests of real processes.
-pub(super) fn remaining(sh: &Shell) -> Result<()> {
+/// The `manual` stage: the manual's examples and reference, and its promise that stored data opens.
+pub(super) fn manual(sh: &Shell) -> Result<()> {
     peer::jars()?;
     peer::connector_jars()?;
     let mut executables = integration_tests(sh, "native".as_ref())?;
     executables
         .retain(|name| name != SUITE && !WHOLE.contains(&name.as_str()) && !IN_CHROMIUM.contains(&name.as_str()));
     let others = test(sh, &executables).run();
+    let kept = test(sh, &[SUITE.into()]).args(["--", KEPT, &threads()?]).run();
+    Ok(others.and(kept)?)
+}
 
-    let skipped = cluster_tests(sh)?.into_iter().chain(LAST.map(String::from)).map(|name| format!("--skip={name}"));
-    // These tests mostly wait for timeouts and elections, so one for each core would leave the machine idle.
-    let threads = format!("--test-threads={}", 2 * std::thread::available_parallelism()?.get());
-    let suite = test(sh, &[SUITE.into()]).args(["--", "--exact", &threads]).args(skipped).run();
+/// The `native` stage: all other tests of real processes.
+pub(super) fn remaining(sh: &Shell) -> Result<()> {
+    peer::jars()?;
+    peer::connector_jars()?;
+    let mut skipped = cluster_tests(sh)?;
+    skipped.extend(suite_tests(sh)?.into_iter().filter(|name| name.contains(KEPT) || LAST.contains(&name.as_str())));
+    let skipped = skipped.iter().map(|name| format!("--skip={name}"));
+    let suite = test(sh, &[SUITE.into()]).args(["--", "--exact", &threads()?]).args(skipped).run();
     let last = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(LAST).run();
-    Ok(others.and(suite).and(last)?)
+    Ok(suite.and(last)?)
+}
+
+/// These tests mostly wait for timeouts and elections, so one thread for each core would leave the machine idle.
+fn threads() -> Result<String> {
+    Ok(format!("--test-threads={}", 2 * std::thread::available_parallelism()?.get()))
 }
 
 fn test<'a>(sh: &'a Shell, executables: &[String]) -> Cmd<'a> {
     timed(cargo::test_checked(sh)).args(test_flags(executables)).env("KAFKA_LAB", Build::Checked.binary())
 }
 
-/// Returns the full names of the suite's tests that `cluster` runs.
-fn cluster_tests(sh: &Shell) -> Result<Vec<String>> {
+/// Returns the full names of the suite's tests.
+fn suite_tests(sh: &Shell) -> Result<Vec<String>> {
     let list = test(sh, &[SUITE.into()]).args(["--", "--list"]).read()?;
-    let names: Vec<&str> = list.lines().filter_map(|line| line.strip_suffix(": test")).collect();
-    for start in CLUSTER.iter().chain(EXCEPTIONS).chain(&LAST) {
+    let names: Vec<String> = list.lines().filter_map(|line| line.strip_suffix(": test")).map(String::from).collect();
+    for start in CLUSTER.iter().chain(EXCEPTIONS).chain(&LAST).chain([&KEPT]) {
         let exists = names.iter().any(|name| name.starts_with(start));
         ensure!(exists, "no test's name starts with {start}; update the lists in xtask/src/test/native.rs");
     }
+    Ok(names)
+}
+
+/// Returns those that `cluster` runs.
+fn cluster_tests(sh: &Shell) -> Result<Vec<String>> {
     let is_in = |starts: &[&str], name: &str| starts.iter().any(|start| name.starts_with(start));
-    Ok(names.into_iter().filter(|name| is_in(CLUSTER, name) && !is_in(EXCEPTIONS, name)).map(String::from).collect())
+    Ok(suite_tests(sh)?.into_iter().filter(|name| is_in(CLUSTER, name) && !is_in(EXCEPTIONS, name)).collect())
 }

@@ -74,8 +74,7 @@ async fn answers_of_every_release_count_under_their_topics_and_a_failed_download
 async fn a_beginner_who_has_started_the_course_is_asked_about_its_started_topics() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#challenges"), 1366, 650).await;
-    let stored = include_str!("../../../../web/testdata/0.8.0-storage.json");
-    open_with(&page, &server, &serde_json::from_str(stored).expect("JSON")).await;
+    open_with(&page, &server, &json!({ "lessons": { "keys": { "step": 4, "passed": false } } })).await;
     page.find("form", "Interview").await;
     assert!(page.text(".rd-status").await.ends_with("topics: those that you have started."));
 
