@@ -126,6 +126,11 @@ async fn kafkas_own_tools_on_real_processes() {
     page.press_button("Try acks=1").await;
     let command = "kafka-console-producer --topic pays --command-property acks=1";
     page.until("the prepared command", "document.activeElement.value ?? ''", |it| it == command).await;
+
+    // After a press on Run, the next line is a record, and not a series of shortcuts.
+    page.press_button("Run").await;
+    page.find("button", "Send").await;
+    assert_eq!(page.eval("document.activeElement.ariaLabel").await, "Command");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

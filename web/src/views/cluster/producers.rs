@@ -14,12 +14,16 @@ use super::{
     edit::AcksChoice,
 };
 use crate::state::{
-    model::{self},
+    lab::ConsoleCommand,
+    model::{self, screen::Line},
     ui::{Dock, Measure, UiAction},
 };
 
 /// The most waiting records that are drawn beside their count.
 const MAX_WAITING: usize = 7;
+
+const HOW_TO_LOSE: &str = "To lose a record, run the command below and send a line. Then choose Isolate in the menu of the leader \
+    that stored it, and send another line.";
 
 impl MapContext<'_> {
     pub(super) fn producers(&self) -> Html {
@@ -57,6 +61,7 @@ impl MapContext<'_> {
         let lab = self.lab.clone();
         let onclick = move |_| {
             lab.workspace().prepared_commands = Some(command.clone());
+            lab.send(ConsoleCommand::Print(Line::Note(HOW_TO_LOSE.into())));
             choose.dispatch(UiAction::Dock(Some(Dock::Console)));
         };
         html! { <p class="mp-others">{ "Produce uses acks=all. " }<button class="cl-button" {onclick}>{ "Try acks=1" }</button></p> }

@@ -4,8 +4,12 @@ use lab_drawing::style::tone_class;
 use std::rc::Rc;
 
 use lab_diagnosis::{moves::Move, status::Level};
-use lab_picture::activity::{Channel, Transfer};
-use lab_runtime::{trace::Names, view::ClusterView};
+use lab_picture::{
+    activity::{Channel, Transfer},
+    motion::Stage,
+    rows::Tone,
+};
+use lab_runtime::{machine::Time, trace::Names, view::ClusterView};
 use yew::prelude::*;
 
 use super::{asides, buttons::use_controls, callouts::note};
@@ -41,8 +45,8 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
     let waiting = snapshot.awaited.map(|moment| moment.waiting_text(&snapshot.view));
 
     let steps = narration.latest();
-    let produced_at = snapshot.playhead.scheduler.borrow().journey(snapshot.view.at).map(|(journey, _)| journey.at);
-    let produced_at = if narration.aside == Some(Aside::Journey) { produced_at } else { None };
+    let produced_at =
+        if narration.aside == Some(Aside::Journey) { journey_start(snapshot, steps.last()) } else { None };
     let visible = match produced_at {
         Some(_) if produced_at >= steps.last().and_then(|step| step.at) => 0,
         Some(_) => 1,
@@ -72,6 +76,16 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
             if can_edit { <NextMoves moves={lab.next_moves(snapshot, &ui.partition, &ui.subject())} {waiting} {lacks_topic} is_paused={!snapshot.playing && !lab.is_live()} /> }
         </div>
     }
+}
+
+/// Returns when the user's record was produced. Returns `None` if it arrived safely and the `latest` step is later bad news,
+/// which would then seem to be about that record.
+fn journey_start(snapshot: &Snapshot, latest: Option<&Callout>) -> Option<Time> {
+    let scheduler = snapshot.playhead.scheduler.borrow();
+    let (journey, stages) = scheduler.journey(snapshot.view.at)?;
+    let is_safe = stages.contains(&Stage::Replicated) && !stages.contains(&Stage::Lost);
+    let is_bad_news = latest.is_some_and(|step| step.tone == Tone::Bad && step.at > Some(journey.at));
+    (!is_safe || !is_bad_news).then_some(journey.at)
 }
 
 /// Returns up to two sentences for a cluster without a narrative, the main one last.

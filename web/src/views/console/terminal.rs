@@ -83,6 +83,8 @@ fn submit(lab: &Lab, input: &HtmlTextAreaElement, ago: &RefCell<usize>) {
     ago.replace(0);
     let text = input.value();
     fill(input, "");
+    // If the button kept the focus, the next line's letters would be the page's shortcuts.
+    let _ = input.focus();
     lab.send(ConsoleCommand::Enter(text.trim_end_matches('\n').into()));
 }
 
