@@ -206,8 +206,8 @@ pub fn without_findings(reading: &Reading, report: &Report, verdict: Verdict) ->
     [
         format!("No weak setting found with up to {}", count(report.max_faults, "fault")),
         format!(
-            "In {plans}, your settings did no worse than the recommended ones.{topic} This does not show that they are \
-             safe: the lab did not check your code, or try every sequence of faults.{spring}"
+            "In {plans}, your settings did no worse than the recommended ones.{topic} This does not show that your \
+             settings are safe: the lab did not check your code, or try every sequence of faults.{spring}"
         ),
     ]
 }
