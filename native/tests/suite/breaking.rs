@@ -100,7 +100,10 @@ fn nothing_found_exits_with_0_and_does_not_claim_safety() {
     let output = break_file("acks=all", &["--faults", "1"]);
     let text = stdout(&output);
     assert_eq!(output.status.code(), Some(0));
-    assert!(text.contains("does not show that they are safe") && text.contains("Assumed, not given: "), "{text}");
+    assert!(
+        text.contains("does not show that your settings are safe") && text.contains("Assumed, not given: "),
+        "{text}"
+    );
     assert!(text.contains("Check your code with: kafka-lab chaos "), "{text}");
 }
 
