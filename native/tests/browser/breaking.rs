@@ -89,6 +89,12 @@ async fn on_a_phone_a_search_can_be_cancelled_and_an_assumption_changed() {
 
     page.press_button("Examples, and what you can paste").await;
     page.press_button("The recommended settings").await;
+    page.find("textbox", "Your settings").await.focus().await;
+    page.paste("# edited\n").await;
+    page.press_button("Restore my text").await;
+    until_shown(&page, "document.querySelector('textarea').value", "acks=some").await;
+    page.press_button("Restore my text").await;
+    until_shown(&page, "document.querySelector('textarea').value", "# edited").await;
     page.press_button("Restore my text").await;
     until_shown(&page, "document.querySelector('textarea').value", "acks=some").await;
     page.press_button("Examples, and what you can paste").await;

@@ -53,7 +53,7 @@ pub(crate) enum Edit {
     AddFile,
     /// Replaces all files.
     Example(&'static str),
-    /// Brings back the files that an example has replaced.
+    /// Brings back the files that an example has replaced. If the user has edited the example, the two change places.
     Restore,
     Choose(Key, Value),
     UndoChoices,
@@ -104,6 +104,12 @@ impl Breaking {
 
     fn texts(&self) -> Vec<File<'_>> {
         self.files.iter().map(|text| File { name: "", text }).collect()
+    }
+
+    /// Returns the files and options, unless the user has written nothing in them.
+    fn own_text(&self) -> Option<(Vec<String>, Options)> {
+        let is_own = |file: &String| !file.trim().is_empty() && EXAMPLES.iter().all(|it| it.text != file);
+        self.files.iter().any(is_own).then(|| (self.files.clone(), self.options.clone()))
     }
 
     /// Reads the files again. The findings of the earlier settings no longer hold.
@@ -198,14 +204,13 @@ impl Reducible for Breaking {
             }
             Edit::AddFile => next.files.push(String::new()),
             Edit::Example(text) => {
-                let is_own = |file: &String| !file.trim().is_empty() && EXAMPLES.iter().all(|it| it.text != file);
-                let own = next.files.iter().any(is_own).then_some((next.files, next.options));
-                let replaced = own.or(next.replaced);
+                let replaced = next.own_text().or(next.replaced);
                 next = Self { files: vec![text.into()], replaced, searches: next.searches, ..Self::default() };
                 next.reread();
             }
             Edit::Restore => {
                 if let Some(replaced) = next.replaced.take() {
+                    next.replaced = next.own_text();
                     (next.files, next.options) = replaced;
                     next.reread();
                 }
