@@ -174,7 +174,7 @@ mod tests {
 
         let mut lossy = world.clone();
         let losses = &mut lossy.checks.as_mut().unwrap().losses;
-        losses.cut(&losses.offsets_partition("billing"), PartitionKey { topic_id: Uuid::ZERO, partition: 0 }, 0, 0);
+        losses.cut(&losses.offsets_partition("billing"), PartitionKey { topic_id: Uuid::ZERO, partition: 0 }, 0, 0, 0);
         assert_eq!(second_owner(&lossy, epoch, false), (vec!["lost group state"], 0));
         assert_eq!(second_owner(&lossy, epoch + 1, false), (vec![], 1));
 

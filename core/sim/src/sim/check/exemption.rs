@@ -34,7 +34,7 @@ pub(in crate::sim) enum Exemption {
     // Liveness (`fuzz/exemptions.rs`).
     /// An unclean election lost a marker, or the coordinator's record of the transaction.
     /// - Scope: That partition's open transaction, its readers, and the retention of a tiered log from that segment on.
-    /// - End: The lost offset, or the producer epoch reached at the loss.
+    /// - End: The new leader's log end offset, or the producer epoch reached at the loss.
     /// - Kafka's behaviour: Only a manual abort ends it (KIP-664).
     /// - Test: `exemptions-liveness.txt`
     #[strum(serialize = "hanging transaction")]

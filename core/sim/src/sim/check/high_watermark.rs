@@ -245,7 +245,7 @@ mod tests {
     fn a_replica_may_start_over_only_if_it_diverged_before_its_local_log_and_only_until_it_has_the_new_epoch() {
         let key = PartitionKey { topic_id: Uuid::ZERO, partition: 0 };
         let mut losses = Losses::default();
-        losses.cut(&TopicPartition::new("orders", 0), key, 3, 10);
+        losses.cut(&TopicPartition::new("orders", 0), key, 3, 10, 10);
         let replica = |local_start, last_epoch| ReplicaState {
             leads_in: None,
             high_watermark: 20,

@@ -85,8 +85,8 @@ struct Progress {
 #[derive(Clone, Debug)]
 struct Loss {
     leader_epoch: i32,
-    /// The lowest offset whose record may have been lost in the unclean election.
-    from: i64,
+    /// The new leader's log end offset. A transaction that is open below it may have its marker in the lost log.
+    log_end: i64,
     /// The offsets, generations and producer epochs that the cluster had reached at this unclean election. The election
     /// excuses invariant violations only up to these values. They advance if the deposed leader keeps writing.
     scope: Progress,
@@ -214,9 +214,9 @@ impl Losses {
         &self.progress.generations
     }
 
-    /// Returns one offset for each unclean election of `partition`: the first offset that the election may have lost.
-    pub(in crate::sim) fn lost_from(&self, partition: &TopicPartition) -> impl Iterator<Item = i64> {
-        self.of(partition).map(|loss| loss.from)
+    /// Returns the new leader's log end offset for each unclean election of `partition`.
+    pub(in crate::sim) fn elected_log_ends(&self, partition: &TopicPartition) -> impl Iterator<Item = i64> {
+        self.of(partition).map(|loss| loss.log_end)
     }
 
     fn of(&self, partition: &TopicPartition) -> impl Iterator<Item = &Loss> + use<'_> {
@@ -298,9 +298,11 @@ impl Losses {
         })
     }
 
-    pub(super) fn cut(&mut self, name: &TopicPartition, key: PartitionKey, epoch: i32, at: i64) {
+    /// Notes that the unclean leader of `epoch` may have lost the records from offset `at` on. Its log ends at `log_end`,
+    /// which is beyond `at` if it has other records there.
+    pub(super) fn cut(&mut self, name: &TopicPartition, key: PartitionKey, epoch: i32, at: i64, log_end: i64) {
         self.unread.remove(&key);
-        let loss = Loss { leader_epoch: epoch, from: at, scope: self.progress.clone() };
+        let loss = Loss { leader_epoch: epoch, log_end, scope: self.progress.clone() };
         self.lost.entry(name.clone()).or_default().push(loss);
         self.pending.remove(&key);
         self.cuts.entry(key).or_default().push((epoch, at));
@@ -373,7 +375,7 @@ mod tests {
         assert!(!losses.affects_transaction(old_transaction) && !losses.affects_generation(&group, old_generation));
         let key = *losses.decided.keys().next().unwrap();
         for name in [losses.offsets_partition(&group), losses.transaction_partition(old_transaction.0).unwrap()] {
-            losses.cut(&name, key, 0, i64::MAX);
+            losses.cut(&name, key, 0, i64::MAX, i64::MAX);
         }
 
         let application = world.view().applications().next().unwrap().consumer.id;

@@ -383,7 +383,7 @@ impl Checks {
             let committed_end = self.committed.end(p.key);
             let lost = self.committed.lose(id, p, disk, &self.remote, &self.losses, found);
             let from = lost.map_or(p.log.log_end_offset(), |(from, _)| from);
-            self.losses.cut(&p.name, p.key, leader_epoch, from);
+            self.losses.cut(&p.name, p.key, leader_epoch, from, p.log.log_end_offset());
             self.lost_copies.elected(p.key, &self.remote);
             self.losses.inherit(p.key, leader_epoch, committed_end..from);
             if p.name.topic == remote_tier::METADATA_TOPIC {

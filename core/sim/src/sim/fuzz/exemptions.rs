@@ -77,8 +77,8 @@ impl<'a> Exemptions<'a> {
     /// or its state at the coordinator.
     pub(super) fn may_hang(&mut self, replica: &ReplicaView) -> bool {
         let (name, losses) = (&replica.name, &self.checks.losses);
-        let began_before = |from: i64| replica.last_stable_offset <= from.max(replica.log_start_offset);
-        let lost_marker = losses.lost_from(name).any(began_before);
+        let began_before = |end: i64| replica.last_stable_offset <= end.max(replica.log_start_offset);
+        let lost_marker = losses.elected_log_ends(name).any(began_before);
         let applies = lost_marker || self.open_producers(name).any(|it| losses.affects_transaction(it));
         if applies {
             self.blocked.insert(name.clone());
@@ -166,7 +166,8 @@ impl<'a> Exemptions<'a> {
     /// lost the initialization of its state, which the group coordinator does not repeat.
     pub(super) fn may_share_lag(&mut self, view: &ClusterView, group: &str, name: &TopicPartition) -> bool {
         let losses = &self.checks.losses;
-        let has_lost = |key: PartitionKey| losses.lost_from(&losses.share_state_partition(group, key)).next().is_some();
+        let has_lost =
+            |key: PartitionKey| losses.elected_log_ends(&losses.share_state_partition(group, key)).next().is_some();
         let mut states = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|it| &it.share_partitions);
         let is_stored = states.any(|it| it.is_stored && it.group == group && it.name == *name);
         let applies = !is_stored && self.replicas(name).any(|replica| has_lost(replica.key));

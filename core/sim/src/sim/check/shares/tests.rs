@@ -77,7 +77,7 @@ fn a_loss_of_stored_state_exempts_the_records_that_its_share_partitions_had() {
     let key = key(&world, 0);
     let losses = &mut world.checks.as_mut().unwrap().losses;
     // Leader epoch 0 marks the current leader as the elected one, so that its writes do not extend the scope.
-    losses.cut(&losses.share_state_partition("workers", key), PartitionKey { partition: 99, ..key }, 0, 0);
+    losses.cut(&losses.share_state_partition("workers", key), PartitionKey { partition: 99, ..key }, 0, 0, 0);
     assert_scope(world);
 }
 
@@ -87,7 +87,7 @@ fn a_loss_of_the_group_exempts_only_a_repeated_initialization() {
     assert_eq!(overwrite(&world, "workers", 0, -1).as_deref(), GOES_BACK);
     let key = key(&world, 0);
     let losses = &mut world.checks.as_mut().unwrap().losses;
-    losses.cut(&losses.offsets_partition("workers"), PartitionKey { partition: 99, ..key }, 0, 0);
+    losses.cut(&losses.offsets_partition("workers"), PartitionKey { partition: 99, ..key }, 0, 0, 0);
     assert_eq!(overwrite(&world, "workers", 0, -1), None);
     assert_eq!(overwrite(&world, "workers", 0, 1).as_deref(), GOES_BACK);
 }
