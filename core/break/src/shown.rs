@@ -13,6 +13,9 @@ use crate::{
 /// The most sources that a sentence names.
 const MAX_NAMED: usize = 5;
 
+/// Explains the names in a narrative, which are not the user's.
+pub const NAMES: &str = "The simulation calls your topic orders, and your group billing.";
+
 /// Names a line of a file.
 pub type Places<'a> = &'a dyn Fn(Place) -> String;
 
@@ -212,6 +215,7 @@ pub fn simplifications(reading: &Reading) -> Vec<String> {
         format!(
             "Each run has one partition on Kafka 4, and a record every 400 ms. The consumer processes each in {PROCESSING_MS} ms."
         ),
+        NAMES.into(),
         "Your producer runs with the recommended consumer, and your consumer with the recommended producer.".into(),
     ];
 
@@ -231,7 +235,8 @@ pub fn simplifications(reading: &Reading) -> Vec<String> {
 /// `plan` if `chaos` has one like it, and otherwise all of its own.
 pub fn chaos(settings: &Settings, plan: Option<&Plan>) -> String {
     let mut words = vec!["kafka-lab chaos".to_owned()];
-    let is_reading = plan.is_none_or(|plan| plan.place == crate::Place::Consumer);
+    let has_consumer = settings.get(Key::AutoOffsetReset).origin != Origin::Assumed;
+    let is_reading = plan.map_or(has_consumer, |plan| plan.place == crate::Place::Consumer);
     words.push(if is_reading { "--input INPUT --output OUTPUT --allow-duplicates" } else { "--topic TOPIC" }.into());
     words.extend(plan.and_then(|plan| plan.chaos).map(|fault| format!("--fault {fault}")));
 

@@ -1,7 +1,7 @@
 //! The sentences of a report, which the page and the command share.
 
 use lab_common::text::{count, tenths};
-use lab_settings::{Client, Key, Origin, Reading, Settings, Value, Word};
+use lab_settings::{Client, Key, Origin, Reading, Setting, Settings, Value, Word};
 
 use crate::{
     Finding, Harm, HarmKind, Measures, Place, Plan, Report, Verdict,
@@ -202,33 +202,36 @@ pub fn without_findings(reading: &Reading, report: &Report, verdict: Verdict) ->
     } else {
         ""
     };
-    let topic = presumed_topic(reading);
+    let faults = count(report.max_faults, "fault");
+    let presumed = presumed_replication(reading);
+    let values = Vec::from_iter(presumed.iter().map(|it| setting(it.key, it.value))).join(" and ");
+    let title = if presumed.is_empty() {
+        format!("No weak setting found with up to {faults}")
+    } else {
+        format!("No weak setting found, if your topic has {values}")
+    };
+    let advice = if presumed.iter().any(|it| it.origin == Origin::Assumed) {
+        "Kafka's default is 1, so add the output of kafka-topics --describe. "
+    } else {
+        ""
+    };
     [
-        format!("No weak setting found with up to {}", count(report.max_faults, "fault")),
+        title,
         format!(
-            "In {plans}, your settings did no worse than the recommended ones.{topic} This does not show that your \
-             settings are safe: the lab did not check your code, or try every sequence of faults.{spring}"
+            "{advice}In {plans} with up to {faults}, your settings did no worse than the recommended ones. This does not \
+             show that your settings are safe: the lab did not check your code, or try every sequence of faults.{spring}"
         ),
     ]
 }
 
-/// Returns a space and the sentences on the replication that the input leaves open, or nothing if it decides that. The runs
-/// then have better values than Kafka's defaults (`default.replication.factor` and `min.insync.replicas`).
-fn presumed_topic(reading: &Reading) -> String {
+/// Returns the settings of replication that the input leaves open, and in which the runs have better values than Kafka's
+/// defaults (`default.replication.factor` and `min.insync.replicas`).
+fn presumed_replication(reading: &Reading) -> Vec<Setting> {
     let presumed = |key: Key| {
         let mut all = reading.subjects.iter().map(|subject| subject.settings.get(key));
-        let open =
-            all.find(|it| matches!(it.origin, Origin::Assumed | Origin::Chosen) && it.value != Value::Number(1))?;
-        Some(setting(key, open.value))
+        all.find(|it| matches!(it.origin, Origin::Assumed | Origin::Chosen) && it.value != Value::Number(1))
     };
-    let presumed = Vec::from_iter([Key::ReplicationFactor, Key::MinInsyncReplicas].into_iter().filter_map(presumed));
-    if presumed.is_empty() {
-        return String::new();
-    }
-    format!(
-        " That holds only if your topic has {}, where Kafka's default is 1. To check, add the output of kafka-topics --describe.",
-        presumed.join(" and ")
-    )
+    [Key::ReplicationFactor, Key::MinInsyncReplicas].into_iter().filter_map(presumed).collect()
 }
 
 /// Returns a setting as `key=value`, or in words if Kafka has no such key.
@@ -247,11 +250,18 @@ pub fn setting(key: Key, value: Value) -> String {
     }
 }
 
-/// Returns the sentence on the other findings that the repair of `finding` removes, if there are any.
-pub fn also_removes(report: &Report, finding: &Finding) -> Option<String> {
-    let others = &finding.repair.as_ref()?.also_removes;
-    let titles = Vec::from_iter(others.iter().map(|index| format!("\"{}\"", title(&report.findings[*index]))));
-    (!titles.is_empty()).then(|| format!("It also removes {}.", titles.join(" and ")))
+/// Returns the sentences on the repair of `finding`: why it has several changes, and which other findings it removes.
+pub fn repair_notes(report: &Report, finding: &Finding) -> Vec<String> {
+    let Some(repair) = &finding.repair else { return Vec::new() };
+    let mut notes = Vec::new();
+    if repair.changes.len() > 1 {
+        notes.push("Without one of these changes, the problem remains or another one arises.".into());
+    }
+    let titles = repair.also_removes.iter().map(|index| format!("\"{}\"", title(&report.findings[*index])));
+    if !repair.also_removes.is_empty() {
+        notes.push(format!("The change also removes {}.", Vec::from_iter(titles).join(" and ")));
+    }
+    notes
 }
 
 /// Returns the verdict on Java's automatic commits, if they cause no finding. Many users expect them to.

@@ -144,15 +144,24 @@ fn a_finding_is_reported_before_the_search_ends() {
 
 #[test]
 fn a_verdict_names_the_replication_that_it_presumes() {
-    let caveat = |text| {
+    let title = |text| {
         let reading = read(&[File { name: "", text }], &Options::default()).unwrap();
-        text::without_findings(&reading, &Report::default(), Verdict::NothingFound)[1].clone()
+        text::without_findings(&reading, &Report::default(), Verdict::NothingFound)[0].clone()
     };
-    assert!(caveat("acks=all").contains("only if your topic has replication.factor=3 and min.insync.replicas=2"));
+    assert!(title("acks=all").ends_with("if your topic has replication.factor=3 and min.insync.replicas=2"));
     assert!(
-        !caveat("Topic: orders PartitionCount: 1 ReplicationFactor: 3 Configs: min.insync.replicas=2")
-            .contains("only if")
+        !title("Topic: orders PartitionCount: 1 ReplicationFactor: 3 Configs: min.insync.replicas=2").contains("if")
     );
+}
+
+#[test]
+fn the_check_of_the_code_fits_the_clients_that_were_given() {
+    let command = |text| {
+        let reading = read(&[File { name: "", text }], &Options::default()).unwrap();
+        shown::chaos(&reading.subjects[0].settings, None)
+    };
+    assert!(command("acks=all").contains("--topic TOPIC"));
+    assert!(command("group.id=billing").contains("--input INPUT"));
 }
 
 #[test]

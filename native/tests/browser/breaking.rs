@@ -52,14 +52,14 @@ async fn pasted_settings_give_a_finding_that_plays_to_its_end_and_keeps_no_secre
     page.eval("history.forward()").await;
 
     page.press_button("Apply to my settings, and check again").await;
-    until_shown(&page, MAIN, "No weak setting found").await;
+    until_shown(&page, MAIN, "No weak setting found, if your topic has").await;
 
     // The text has no topic, so a change of that cannot be written into it.
     page.eval(r#"(menu => { menu.value = 'min.insync.replicas=1'; menu.dispatchEvent(new Event('change', { bubbles: true })); })
         (document.querySelector('[aria-label="min.insync.replicas"]'))"#).await;
     page.press_button("Apply to my settings, and check again").await;
-    until_shown(&page, MAIN, "make them yourself: min.insync.replicas=2.").await;
-    until_shown(&page, MAIN, "only if your topic has").await;
+    until_shown(&page, MAIN, "You still have to make 1 change").await;
+    assert!(page.text(".bk-unwritten").await.contains("+ min.insync.replicas=2"));
     follow(&page, "See the changed settings").await;
     until_shown(&page, "document.querySelector('textarea')?.value", &format!("acks=all\nssl.key.password={SECRET}"))
         .await;
@@ -136,5 +136,8 @@ async fn a_rejection_chooses_the_library_and_new_text_overrides_an_earlier_choic
     until_shown(&page, MAIN, "your choice").await;
     replace("enable.auto.commit=true").await;
     until_shown(&page, COMMIT, "in the background").await;
+
+    page.press_button("Add another file").await;
+    until_shown(&page, "document.activeElement.labels?.[0]?.textContent", "File 2").await;
     page.close().await;
 }

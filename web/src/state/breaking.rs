@@ -25,7 +25,7 @@ pub(crate) struct Breaking {
     /// Whether the search follows a press that has applied all changes.
     pub is_repaired: bool,
     /// The changes of that press for which the text had no place.
-    pub unwritten: Vec<String>,
+    unwritten: Vec<String>,
     /// The user's own files and options, while an example has replaced them.
     pub replaced: Option<(Vec<String>, Options)>,
     /// What the files come to, or `None` while they are empty.
@@ -100,6 +100,11 @@ impl Breaking {
     pub(crate) fn link(&self) -> Option<String> {
         let reading = self.read().filter(|_| self.search == Search::Done)?;
         Some(link::write(reading, &self.report))
+    }
+
+    /// Returns the changes that this search includes, although the user's text lacks them.
+    pub(crate) fn unwritten(&self) -> &[String] {
+        if self.is_repaired { &self.unwritten } else { &[] }
     }
 
     fn texts(&self) -> Vec<File<'_>> {

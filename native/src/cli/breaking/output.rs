@@ -142,7 +142,7 @@ impl Checked<'_> {
         lines.extend(
             rows.map(|(label, [yours, changed])| format!("     {label}: {yours}, and {changed} with the change")),
         );
-        lines.extend(text::also_removes(&self.report, finding).map(|it| format!("     {it}")));
+        lines.extend(text::repair_notes(&self.report, finding).iter().map(|it| format!("     {it}")));
 
         lines.push(format!("   {}", shown::chaos_lead(finding.plan())));
         lines.push(format!("     {}", shown::chaos(self.settings_of(Some(finding)), Some(finding.plan()))));

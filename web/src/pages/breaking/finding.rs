@@ -33,6 +33,7 @@ pub(super) fn card(state: &State, read: &Reading, finding: &Finding) -> Html {
                 }
                 { replay::records(&finding.harm) }
                 <ol class="bk-narrative">{ for finding.narrative.iter().enumerate().map(line) }</ol>
+                <p class="mid">{ shown::NAMES }</p>
                 { replay::link("ui-button is-primary", &replay, html! { <><Glyph name="play" />{ "Play it in the Sandbox" }</> }) }
             </div>
             <div>
@@ -70,7 +71,7 @@ fn repair(state: &State, read: &Reading, finding: &Finding) -> Html {
                 <thead><tr><th>{ "The same faults" }</th><th>{ "Yours" }</th><th>{ "Changed" }</th></tr></thead>
                 <tbody>{ for text::comparison(finding).into_iter().map(row) }</tbody>
             </table>
-            <p class="mid">{ text::also_removes(&state.report, finding).map(|it| it + " ") }{ shown::times(read, finding) }</p>
+            <p class="mid">{ for text::repair_notes(&state.report, finding).into_iter().map(|it| it + " ") }{ shown::times(read, finding) }</p>
         </>
     }
 }

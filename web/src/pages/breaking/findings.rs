@@ -33,6 +33,9 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
     let [nothing, caveat] = text::without_findings(read, report, verdict);
     let title = match (open, &state.search) {
         (Some(finding), _) => text::headline(finding),
+        (None, Search::Done) if !state.unwritten().is_empty() => {
+            format!("You still have to make {}", count(state.unwritten().len(), "change"))
+        }
         (None, Search::Done) => nothing,
         (None, Search::Running) => "Trying faults on your settings".into(),
         (None, _) => "The search did not finish".into(),
@@ -48,6 +51,7 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
     html! {
         <>
             <h1 ref={heading} tabindex="-1">{ title }</h1>
+            { unwritten(state.unwritten()) }
             { status(state, caveat, share) }
             { reading::gaps(state, read) }
             <div class={classes!("bk-result", open.is_none().then_some("is-empty"))}>
@@ -63,6 +67,18 @@ pub(super) fn Findings(ScreenProps { state }: &ScreenProps) -> Html {
             </div>
             { assumptions(state, read) }
         </>
+    }
+}
+
+/// Renders the `changes` that **Apply** could not write into the text.
+fn unwritten(changes: &[String]) -> Html {
+    html! {
+        if !changes.is_empty() {
+            <div class="bk-diff bk-unwritten">
+                <small>{ "Your text has no place for these changes, so make them yourself. The result below includes them." }</small>
+                <>{ for changes.iter().map(|change| html! { <ins>{ format!("+ {change}") }</ins> }) }</>
+            </div>
+        }
     }
 }
 
@@ -110,13 +126,7 @@ fn status(state: &State, caveat: String, share: Option<Html>) -> Html {
         None if state.is_repaired => "See the changed settings",
         None => "Edit the settings",
     };
-    let applied = match state.unwritten.join(", ") {
-        _ if !state.is_repaired => String::new(),
-        unwritten if unwritten.is_empty() => "The changes are applied. ".into(),
-        unwritten => format!(
-            "Your text has no place for these changes, so make them yourself: {unwritten}. This search includes them. "
-        ),
-    };
+    let applied = (state.is_repaired && state.unwritten().is_empty()).then_some("The changes are applied. ");
     html! {
         <div class="bk-lead">
             <span role="status">{ applied }{ text }</span>{ " " }

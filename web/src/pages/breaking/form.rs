@@ -6,6 +6,7 @@ use yew::prelude::*;
 use super::{ScreenProps, State, TITLE, on, reading};
 use crate::{
     base::{
+        dom,
         handlers::{field_index, field_value, handler, toggles},
         hooks::use_heading,
         icon::Glyph,
@@ -22,6 +23,12 @@ const PLACEHOLDER: &str = "Paste application.yml, client properties, a Python di
 pub(super) fn Form(ScreenProps { state }: &ScreenProps) -> Html {
     let heading = use_heading();
     let is_help_open = use_state_eq(|| false);
+    let file_count = use_mut_ref(|| state.files.len());
+    use_effect_with(state.files.len(), move |count| {
+        if file_count.replace(*count) < *count {
+            dom::focus(&format!(".bk-files label:nth-of-type({count}) textarea"));
+        }
+    });
     let start = handler(state, |state, _| {
         if state.search != Search::Done {
             state.dispatch(Edit::Start { max_faults: None });
