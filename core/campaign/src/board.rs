@@ -13,6 +13,7 @@ use lab_picture::{
 use lab_runtime::{trace::ElectionBasis, view::InTransaction};
 
 use crate::{
+    facts::missing,
     level::{Acks, BoardKind, Setup},
     moves::{Move, message_name},
     narration::{brokers, capitalized},
@@ -225,11 +226,11 @@ fn succession(state: &State) -> Vec<Candidate> {
         },
         is_chosen: false,
     };
-    let follower = heir(state).filter(|_| !is_decided);
+    let followers = if is_decided { Vec::new() } else { missing(&state.isr, state.leader.as_slice()) };
     let reserve = ["Recently in sync, and not restarted (ELR).", "recently in sync"];
     let last = candidate("The last leader", ["Even if it has lost orders.", "whatever it has"], &[state.last_leader]);
     vec![
-        candidate("A follower", ["It must be in sync (ISR).", "in sync"], follower.as_slice()),
+        candidate("A follower", ["It must be in sync (ISR).", "in sync"], &followers),
         candidate("A reserve", reserve, &state.elr),
         Candidate { is_chosen: is_decided, ..last },
     ]
@@ -249,6 +250,7 @@ fn billing(turn: &Turn) -> Billing {
         let (look, note) = match status {
             InTransaction::Aborted => (Look::Gone, "aborted"),
             InTransaction::Open => (Look::Pending, "pending"),
+            _ if has_first && billing.has_rejected => (Look::Gone, "rejected"),
             _ if has_first => (Look::Duplicate, "again"),
             _ => (Look::Order, "charge"),
         };
@@ -269,7 +271,13 @@ fn billing(turn: &Turn) -> Billing {
             2 => ("Charged twice", Tone::Bad),
             _ => ("Charged 3 times", Tone::Bad),
         },
-        bank_note: if setup.has_unique_orders() { "Checks the order ID" } else { "Collects each charge" },
+        bank_note: if billing.has_rejected {
+            "Rejected the repeat"
+        } else if setup.has_unique_orders() {
+            "Checks the order ID"
+        } else {
+            "Collects each charge"
+        },
     }
 }
 

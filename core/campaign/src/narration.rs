@@ -134,7 +134,8 @@ fn describe(turn: &Turn, fact: Fact) -> String {
         Fact::LeftIsr => describe_shrink(turn),
         Fact::JoinedElr => {
             let joined = missing(&state.elr, &before.elr);
-            format!("Kafka keeps {} as {}.", brokers(&joined), by_count(&joined, "a **reserve**", "**reserves**"))
+            let reserves = by_count(&joined, "a **reserve**", "**reserves**");
+            format!("Kafka keeps {}, the last to drop out, as {reserves}.", brokers(&joined))
         }
         Fact::LeftElr => about(
             &struck_off(before, state),
@@ -212,6 +213,13 @@ fn describe_shrink(turn: &Turn) -> String {
     let left = missing(&turn.before.isr, &state.isr);
     let text = if turn.setup().level.board == BoardKind::Brokers {
         about(&left, "has been silent for too long, and is no longer in line.", "have been silent for too long.")
+    } else if left.iter().all(|id| !state.broker(*id).runs()) {
+        // `broker.session.timeout.ms` ends before `replica.lag.time.max.ms` does.
+        about(
+            &left,
+            "sends no heartbeats, so it no longer counts as in sync.",
+            "send no heartbeats, so they no longer count as in sync.",
+        )
     } else {
         about(
             &left,

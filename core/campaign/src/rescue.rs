@@ -5,7 +5,7 @@ use lab_runtime::trace::ElectionBasis;
 
 use crate::{
     facts::Fact,
-    level::Goal,
+    level::{BoardKind, Goal},
     moves::Move,
     state::{Cargo, Condition, TEA, worker_index},
     turn::{Line, Turn, current, moves_of},
@@ -26,6 +26,8 @@ pub(crate) enum Rescue {
     Returned(NodeId),
     /// The same, after a power cut.
     Flushed(NodeId),
+    /// This broker was elected while it was down, and so became the last known leader (KIP-966).
+    LastLeader(NodeId),
 
     NoRetry,
     FirstWriteLost,
@@ -88,8 +90,11 @@ impl Rescue {
         let heir = end.last_leader;
         let was_in = |condition| line.iter().any(|turn| turn.state().broker(heir).condition == condition);
         let at_hit = line[hit].state();
+        let is_succession = current(line).setup().level.board == BoardKind::Succession;
         if was_in(Condition::Unpowered) {
             Self::Flushed(heir)
+        } else if end.election == Some(ElectionBasis::LastKnown) && at_hit.leader != Some(heir) && is_succession {
+            Self::LastLeader(heir)
         } else if was_in(Condition::Crashed) && end.election != Some(ElectionBasis::Isr) {
             Self::Returned(heir)
         } else if at_hit.wire.iter().any(|it| it.cargo == Cargo::Copy && it.to == heir) {
@@ -107,7 +112,7 @@ impl Rescue {
             Self::MinInsyncReplicas => "`min.insync.replicas` saved the order",
             Self::Leader => "the leader kept the order",
             Self::Replica(_) | Self::CopyOnWire(_) => "a replica saved the order",
-            Self::Returned(_) => "a crashed broker kept the order",
+            Self::Returned(_) | Self::LastLeader(_) => "a crashed broker kept the order",
             Self::Flushed(_) => "a disk saved the order",
             Self::NoRetry => "the shop sent it only once",
             Self::FirstWriteLost => "only the retry was kept",
@@ -143,6 +148,9 @@ impl Rescue {
             Self::Returned(id) => {
                 format!("Kafka waited for broker {id}, which came back with the order: a crash erases nothing.")
             }
+            Self::LastLeader(id) => format!(
+                "Kafka had not yet noticed the crash of broker {id}, and made it the last leader. It came back with the order."
+            ),
             Self::Flushed(id) => format!("Broker {id} had the order on its disk, so the power cut did not erase it."),
             Self::NoRetry => "The OK reached the shop, so it had no reason to send the order again.".into(),
             Self::FirstWriteLost => "The shop sent the order again, but the leader did not have the first one.".into(),
@@ -151,8 +159,8 @@ impl Rescue {
             Self::ReadAgain => {
                 "The bookmark was still before the tea, so the next worker read the order and charged it.".into()
             }
-            Self::ChargeHadLeft => "The worker had already sent the charge, and a crash does not call it back.".into(),
-            Self::CommitHadLeft => "The bookmark moved past the tea before another worker could read the order.".into(),
+            Self::ChargeHadLeft => "The worker had already sent the charge when you crashed it.".into(),
+            Self::CommitHadLeft => "The worker had already sent its commit, so the bookmark moved past the tea.".into(),
             Self::NotChargedYet => {
                 "One worker stopped before it had sent a charge, so the other made the only one.".into()
             }

@@ -167,11 +167,12 @@ impl Game {
     }
 
     fn watching(&self) -> Panel {
+        let is_paused = self.mode == Mode::Watching { is_automatic: false };
         let (mood, heading) = match current(&self.line).setup().is_defended {
             true => (Mood::Replaying, format!("Replay of your moves. Defence: {}", self.level.defence.name)),
+            false if is_paused => (Mood::Repairing, "After your moves".into()),
             false => (Mood::Repairing, "Time runs on".into()),
         };
-        let is_paused = self.mode == Mode::Watching { is_automatic: false };
         Panel {
             heading,
             badge: if is_paused { "Paused".into() } else { String::new() },

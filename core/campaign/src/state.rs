@@ -80,6 +80,8 @@ pub(crate) struct Billing {
     pub charges: Vec<InTransaction>,
     /// The number of charges for the order that the bank has accepted.
     pub collected: usize,
+    /// Whether the bank has rejected a charge, because it already had one with that order ID.
+    pub has_rejected: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -270,6 +272,7 @@ impl Billing {
                 Some(Cargo::Commit) => self.workers[index].commit = Progress::Underway,
                 _ => {}
             },
+            (EventKind::Pipeline(PipelineEvent::InsertRejected { .. }), _) => self.has_rejected = true,
             (EventKind::OffsetCommitRefused { .. }, _) => {
                 for worker in self.workers.iter_mut().filter(|it| it.was_interrupted && it.commit != Progress::Done) {
                     worker.commit = Progress::Failed;

@@ -70,7 +70,7 @@ pub enum Look {
     Earlier,
     Order,
     Duplicate,
-    /// The place of a record that was lost or aborted.
+    /// The place of a record that was lost, aborted or rejected.
     Gone,
     /// A record of an open transaction.
     Pending,

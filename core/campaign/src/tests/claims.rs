@@ -76,6 +76,7 @@ const CLUSTER: &[Claim] = &[
     ("silent for too long", |it| {
         it.each(|_, now| !it.now.isr.contains(&now.id) && (!now.runs() || !it.now.cuts.is_empty()))
     }),
+    ("no heartbeats", |it| it.each(|_, now| !it.now.isr.contains(&now.id) && !now.runs())),
     ("too few for an OK", |it| it.now.isr.len() == 1 && it.now.min_insync_replicas == 2),
     ("Kafka keeps", |it| it.each(|_, now| it.now.elr.contains(&now.id))),
     ("while it was down", |it| it.each(|_, now| now.runs() && !it.now.elr.contains(&now.id))),
@@ -198,6 +199,10 @@ pub(super) fn check_rescue(line: &Line, faults: &mut Faults) {
         Rescue::Leader => count(line, Fact::Elected) == 0 && !ever(&|it| !it.broker(it.last_leader).runs()),
         Rescue::Replica(id) | Rescue::CopyOnWire(id) => led_with_copy(id),
         Rescue::Returned(id) => led_with_copy(id) && count(line, Fact::Leaderless) > 0,
+        Rescue::LastLeader(id) => {
+            let is_unnoticed = |it: &State| it.isr.contains(&id) && it.leader != Some(id) && !it.broker(id).runs();
+            led_with_copy(id) && ever(&is_unnoticed)
+        }
         Rescue::Flushed(id) => {
             ever(&|it| it.broker(id).condition == Condition::Unpowered && it.broker(id).copies() > 0)
         }
@@ -209,7 +214,12 @@ pub(super) fn check_rescue(line: &Line, faults: &mut Faults) {
         Rescue::ChargeHadLeft => {
             line.iter().any(|it| it.made.is_some() && it.state().billing.workers[0].charge != Progress::Failed)
         }
-        Rescue::CommitHadLeft => count(line, Fact::Read) == 1 && billing.committed_offset > 2,
+        Rescue::CommitHadLeft => {
+            let mut moves = line.iter().filter(|it| it.made.is_some());
+            let was_sent =
+                moves.any(|it| !matches!(it.state().billing.workers[0].commit, Progress::Open | Progress::Failed));
+            was_sent && count(line, Fact::Read) == 1 && billing.committed_offset > 2
+        }
         Rescue::NotChargedYet => count(line, Fact::ChargeSent) == 1,
         Rescue::Transaction => billing.aborted() > 0,
         Rescue::Fencing => {

@@ -1,5 +1,6 @@
 //! Plays levels by the names of their buttons.
 
+use lab_picture::board::Body;
 use lab_sim::sim::{Session, World};
 
 use crate::{Command, Game, Mood, levels, state::ORDERS};
@@ -60,6 +61,23 @@ fn each_answer_wins_at_par_and_fails_against_the_defence() {
         assert_eq!(finish(&mut game), Mood::Defended);
         println!("{}", game.screen().panel.text);
     }
+}
+
+#[test]
+fn a_power_cut_that_comes_too_early_is_explained() {
+    let mut game = play(11, "OK, Crash broker 2, Crash broker 3, Unplug rack A");
+    assert_eq!(finish(&mut game), Mood::Failed);
+    assert!(game.screen().panel.text.contains("had not yet noticed the crash of broker 3"));
+}
+
+#[test]
+fn the_board_shows_the_charge_that_the_bank_rejects() {
+    let mut game = play(9, ANSWERS[8]);
+    finish(&mut game);
+    game.send(Command::Defend);
+    finish(&mut game);
+    let Body::Billing(billing) = game.screen().board.body else { panic!("the level is about billing") };
+    assert_eq!(billing.charges.last().unwrap().note, "rejected");
 }
 
 #[test]
