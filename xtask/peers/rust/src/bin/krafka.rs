@@ -46,11 +46,14 @@ async fn create(admin: &AdminClient, topic: &str, partitions: i32) -> Response {
     for (_, done) in admin.create_topics([NewTopic::new(topic, partitions, -1)?], Default::default()).await? {
         done?;
     }
-    let mut found = 0;
-    for (_, described) in admin.describe_topics([topic], Default::default()).await? {
-        found = described?.partitions.len();
+    // Another broker hears of it a moment later.
+    for _ in 0..50 {
+        if let Some((_, Ok(described))) = admin.describe_topics([topic], Default::default()).await?.into_iter().next() {
+            return Ok(json!({ "partitions": described.partitions.len() }));
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    Ok(json!({ "partitions": found }))
+    Ok(json!({ "partitions": 0 }))
 }
 
 async fn write(kafka: &Kafka, topic: &str, command: &Value) -> Response {
