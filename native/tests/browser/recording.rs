@@ -34,6 +34,7 @@ const STORED: &str = "JSON.parse(localStorage['kafka-lab.learner'])";
 const EXPECTED_PROGRESS: &[&str] = &[
     "places.keys.tries",
     "sitting.held_answer",
+    "campaign['fire-and-forget']",
     "answers.some(it => it.scoring == 'untaught')",
     "answers.some(it => it.scoring == 'self_assessed')",
     "answers.some(it => it.stem && it.origin?.run)",
@@ -44,6 +45,7 @@ const EXPECTED_PROGRESS: &[&str] = &[
 const NEW_SESSIONS: &[(&str, &str)] = &[
     ("shop,disk-workers=on", r#"produce orders key=ana value="green tea: 100%""#),
     (r#"shop,accident "produce orders value=""green tea""" at=20000"#, "wait 5s"),
+    ("shop,auto.create.topics.enable=false", "flush 2"),
 ];
 
 /// Returns the directory for the fixtures of the repository's `directory`, or `None` if the test is skipped.
@@ -73,6 +75,10 @@ async fn progress() {
     page.until("the list", "!!document.querySelector('input[type=file]')", |it| it == true).await;
     page.choose_file("input[type=file]", &passed).await;
     until_text(page, ".ch-pass", "The pass is recorded").await;
+
+    page.goto(&server.url("/#lose=1")).await;
+    page.press_button("Drop the order").await;
+    until_text(page, ".lr-story", "You win").await;
 
     take_lessons(page, &server).await;
     leave_an_interview(&candidate, &server).await;
