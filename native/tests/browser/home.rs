@@ -39,7 +39,7 @@ async fn killing_the_leader_shows_the_outage_and_the_election() {
     assert!(steps.contains("You killed broker 1") && steps.contains(&format!("Broker {leader} took over")), "{steps}");
     assert!(steps.contains("No acknowledged record was lost."), "{steps}");
     let result = page.text(".hm-result").await;
-    assert!(result.contains("acknowledged, 0 lost") && result.contains("orders waited in the producer"), "{result}");
+    assert!(result.contains("acknowledged, 0 lost") && result.contains("orders waited for the new leader"), "{result}");
     page.wait_until_idle().await;
     assert_eq!(page.activity().await, "", "playback pauses at the result");
     assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());

@@ -267,9 +267,9 @@ fn result(outcome: Outcome, acks: Option<&str>, first: i64, end: i64) -> Failove
     // The bracket also spans the orders that were sent after the outage.
     let later = end - (acknowledged - lost);
     let waiting = match count(waited as usize, "order") {
-        orders if !has_caught_up => format!("{orders} still in the producer"),
-        orders if later > waited => format!("{orders} waited in the producer, and {} came later", later - waited),
-        orders => format!("{orders} waited in the producer, and then arrived"),
+        orders if !has_caught_up => format!("{orders} still waiting"),
+        orders if later > waited => format!("{orders} waited for the new leader, and {} came later", later - waited),
+        orders => format!("{orders} waited for the new leader"),
     };
     FailoverResult {
         split: column(acknowledged - lost, first),

@@ -74,6 +74,9 @@ pub(super) fn Report(ViewProps { interview }: &ViewProps) -> Html {
     }
 }
 
+/// Explains why a right answer may not have raised a weak topic's count.
+const CORRECTIONS: &str = "A corrected mistake counts only a day or more later.";
+
 /// Renders why the report gives this `advice`, and the topics that it concerns.
 fn reason(advice: &Advice, attempt: &InterviewAttempt, saved: &SavedProgress) -> Html {
     let section = |heading: &str, note: &str, shown: &[Topic]| {
@@ -88,10 +91,11 @@ fn reason(advice: &Advice, attempt: &InterviewAttempt, saved: &SavedProgress) ->
 
     match advice {
         Advice::Lesson(_, topic) => {
-            section("Study before you practise again", "This lesson teaches what you missed.", &[*topic])
+            let note = format!("This lesson teaches what you missed. {CORRECTIONS}");
+            section("Study before you practise again", &note, &[*topic])
         }
-        Advice::Practise(topics) if topics.len() == 1 => section("Your weak topic", "", topics),
-        Advice::Practise(topics) => section("Your two weakest topics", "", topics),
+        Advice::Practise(topics) if topics.len() == 1 => section("Your weak topic", CORRECTIONS, topics),
+        Advice::Practise(topics) => section("Your two weakest topics", CORRECTIONS, topics),
         Advice::Confirm(topics) => section("Not solid yet", "", topics),
         Advice::NewTopics(topics) => {
             let questions = question_count(attempt.chosen_minutes());

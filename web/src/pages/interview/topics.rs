@@ -52,8 +52,8 @@ pub(super) fn totals(readiness: &Readiness) -> Html {
 }
 
 pub(super) fn rule() -> Html {
-    let text = "These counts cover all your lessons, quizzes and interviews. Each question counts once, with your latest answer. \
-        A correction counts here only a day or more after the mistake. A lesson's first guesses do not count. \
+    let text = "These counts cover all your lessons, quizzes and interviews. Each question counts once. A right answer replaces \
+        a wrong one only a day or more later. A lesson's first guesses do not count. \
         “With all points” counts the answers in which you ticked every key point. These are self-assessed, so they cannot make a \
         topic solid. None of this predicts the result of a real interview.";
     html! { <p class="iv-note rd-rule">{ text }</p> }

@@ -268,7 +268,7 @@ fn target(lab: &Lab, captions: &Captions<'_>, spec: &StepSpec, view: &DirectedVi
             html! { <><b {class}>{ word }</b>{ " " }{ formatted(&outcome.variables.fill_known_sentences(reply)) }if !is_met { { " " }{ solve_button(lab, "Watch this try", LessonCommand::PerformStep) } }</> }
         }
         None if has_moment(spec) && !less_motion() => {
-            "While the try runs, press a button in the picture at the right moment.".into()
+            "Press a button in the picture during the try, or else the slider sets the moment.".into()
         }
         None => Html::default(),
     };
