@@ -135,6 +135,31 @@ async fn kafkas_own_tools_on_real_processes() {
     page.close().await;
 }
 
+#[tokio::test]
+async fn the_map_keeps_its_console_and_accounts_for_a_kill_during_a_visit_to_the_topics() {
+    let Some(cluster) = Server::up() else { return };
+    cluster.command("topics create orders --partitions 1 --replication-factor 3");
+    let page = Page::open(&cluster.url("/#live"), 1366, 700).await;
+    let until_shown = async |text: &str| {
+        page.until(text, "document.body.innerText", |it| it.as_str().is_some_and(|it| it.contains(text))).await;
+    };
+    until_shown("High watermark").await;
+    page.press("/").await;
+    type_line(&page, "seq 2 | kafka-console-producer --topic orders\nkafka-get-offsets --topic orders", "orders:0:2")
+        .await;
+
+    page.eval("location.hash = '#topics'").await;
+    until_shown("on 3 brokers").await;
+    cluster.command("kill 3");
+    until_shown("on 3 brokers, 1 of them down").await;
+
+    page.eval("location.hash = '#live'").await;
+    until_shown("Log ends at 2").await;
+    page.press("/").await;
+    until_shown("orders:0:2").await;
+    page.close().await;
+}
+
 /// Tests that the console command `until` runs the simulation and stops it as soon as the given condition holds, like a
 /// breakpoint.
 #[tokio::test]

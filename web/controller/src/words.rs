@@ -21,7 +21,7 @@ The lab adds commands that break and repair things:
   kill 1, start 1, pause 1, resume 1
   cut 1 2, slow 1 2 300, heal
   produce orders KEY VALUE
-  wait 5s
+  wait 5s, in a simulation
 For more: help all, help COMMAND, or TOOL --help. Tab completes.";
 const WAITS: &str =
     "wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";

@@ -11,7 +11,7 @@ use lab_common::id::TopicPartition;
 use lab_diagnosis::Subject;
 use lab_runtime::{
     command::AdminCommand,
-    view::{Action, ClientView, ClusterView, TerminalCommand},
+    view::{Action, ClientView, ClusterView, RecordView, TerminalCommand},
 };
 
 use super::{Command, Effect, Lab, State, Wakeup, is_wait};
@@ -64,10 +64,17 @@ impl SentRecord {
     fn partition(&self, view: &ClusterView) -> Option<&TopicPartition> {
         let has_it = |(partition, end): &&(TopicPartition, i64)| {
             let logs = model::brokers(view).filter_map(|(_, broker)| broker.replica(partition));
-            // The line may begin with a key.
-            logs.flat_map(|log| &log.tail).any(|it| it.offset >= *end && self.line.ends_with(&it.value))
+            logs.flat_map(|log| &log.tail).any(|it| it.offset >= *end && self.has_given(it))
         };
         self.ends.iter().find(has_it).map(|(partition, _)| partition)
+    }
+
+    /// Whether the line has the value of `record` and its key, if any. Headers and separators may precede the value.
+    fn has_given(&self, record: &RecordView) -> bool {
+        match &record.key {
+            Some(key) => self.line.strip_suffix(&record.value).is_some_and(|start| start.contains(key)),
+            None => self.line == record.value || (!record.headers.is_empty() && self.line.ends_with(&record.value)),
+        }
     }
 }
 

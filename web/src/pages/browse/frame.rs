@@ -43,13 +43,18 @@ pub(super) struct FrameProps {
 pub(super) fn Frame(props: &FrameProps) -> Html {
     let cluster = use_cluster();
     let (info, is_connected) = (&cluster.info, cluster.problem.is_none());
-    let link = |tab: Option<Tab>, href: &'static str, glyph: &'static str, label: &str, count: Option<usize>| {
+    let link = |tab: Option<Tab>, href: &'static str, glyph: &'static str, label: &str, count: Option<String>| {
         html! {
             <a {href} aria-current={(tab == Some(props.tab)).then_some("page")}>
                 <Glyph name={glyph} />{ label }
-                if let Some(count) = count { <small aria-hidden="true">{ number(count as i64) }</small> }
+                if let Some(count) = count { <small aria-hidden="true">{ count }</small> }
             </a>
         }
+    };
+    let total = |count: usize| number(count as i64);
+    let brokers = match cluster.brokers_down() {
+        0 => total(info.brokers.len()),
+        down => format!("{down} down"),
     };
     let zones = ["UTC".to_owned(), "Local time".to_owned()];
     let on_zone = edit(&cluster.is_local_time, |is_local, index: usize| {
@@ -70,10 +75,10 @@ pub(super) fn Frame(props: &FrameProps) -> Html {
                     <label class="br-zone"><Glyph name="clock" />{ select("Time zone", &zones, usize::from(*cluster.is_local_time), on_zone) }</label>
                 </header>
                 <nav aria-label="Cluster">
-                    { link(Some(Tab::Topics), "#topics", "log", "Topics", Some(info.topics)) }
-                    { link(Some(Tab::Groups), "#groups", "group", "Groups", info.groups) }
-                    { link(None, "#live", "broker", "Brokers", Some(info.brokers.len())) }
-                    { link(Some(Tab::Schemas), "#schemas", "schema", "Schemas", info.subjects) }
+                    { link(Some(Tab::Topics), "#topics", "log", "Topics", Some(total(info.topics))) }
+                    { link(Some(Tab::Groups), "#groups", "group", "Groups", info.groups.map(total)) }
+                    { link(None, "#live", "broker", "Brokers", Some(brokers)) }
+                    { link(Some(Tab::Schemas), "#schemas", "schema", "Schemas", info.subjects.map(total)) }
                 </nav>
                 <button class="br-skip ui-button is-small" onclick={|_| focus_heading()}>{ "Skip the list" }</button>
                 { props.list.clone() }

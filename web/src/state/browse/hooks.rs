@@ -205,6 +205,11 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
+    /// Returns the number of brokers that have replicas, but are down or fenced.
+    pub(crate) fn brokers_down(&self) -> usize {
+        self.info.brokers.iter().filter(|broker| broker.address.is_none()).count()
+    }
+
     /// Returns the clock with the time zone that the user has chosen.
     pub(crate) fn clock(&self) -> Clock {
         clock(*self.is_local_time)

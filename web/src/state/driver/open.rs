@@ -15,20 +15,22 @@ use crate::{
     state::{
         backend::{Backend, Sim, connect},
         challenge::{listing, outcome::Outcome},
-        lab::{Lab, Notification, QuizCommand, ReplayedRound, SEED},
+        lab::{ConsoleCommand, Lab, Notification, QuizCommand, ReplayedRound, SEED},
     },
 };
 
 thread_local! {
     /// Whether the next Sandbox or live cluster opens with a question.
     static WANTS_QUIZ: Cell<bool> = const { Cell::new(false) };
+    /// The last view of the live cluster, whose console the next one continues.
+    static LAST_LIVE: RefCell<Option<Lab>> = const { RefCell::new(None) };
 }
 
 /// Creates a `Lab` for the URL `fragment`. Also returns an error or warning to show to the user, if any.
 pub(crate) fn open(fragment: &str) -> (Lab, Option<String>) {
     let fragment = fragment.trim_start_matches('#');
     let (lab, message) = match fragment.split_once('=') {
-        None if fragment == "live" => (live(None), None),
+        None if fragment == "live" => (resume_live(), None),
         Some(("live&lesson", name)) => live_lesson(name),
         None if fragment == SANDBOX => sandbox::open(fragment),
         Some(("s" | "scenario", _)) => sandbox::open(fragment),
@@ -61,6 +63,17 @@ pub(crate) fn quiz_me_afterwards(lab: &Lab) {
 /// Poses that question or resumes a quiz, once the cluster has been replayed or has connected.
 pub(crate) fn quiz_me_if_wanted(lab: &Lab) {
     if WANTS_QUIZ.take() { lab.send(QuizCommand::PoseQuestion) } else { lab.send(QuizCommand::Resume) }
+}
+
+/// Opens the live cluster with the scrollback that the user left there.
+fn resume_live() -> Lab {
+    let lab = live(None);
+    if let Some(last) = LAST_LIVE.replace(Some(lab.clone())) {
+        for line in &last.snapshot().console.screen.lines {
+            lab.send(ConsoleCommand::Print(line.clone()));
+        }
+    }
+    lab
 }
 
 fn live_lesson(name: &str) -> (Lab, Option<String>) {

@@ -61,11 +61,12 @@ impl MapContext<'_> {
         let timer = self.timers.replica_lag(name, NodeId(headline.partition.leader), node.id);
         let timer =
             if standing == ReplicaStanding::InSync && node.process == ProcessState::Alive { timer } else { None };
+        let is_down = node.process == ProcessState::Down;
         let detail = match timer {
             Some(timer) => format!("Lags, {} left", tenths(timer.left_ms)),
 
             None if is_quiet && standing == ReplicaStanding::Leader => String::new(),
-            None => replica.map(|replica| self.detail(headline, standing, replica, leader)).unwrap_or_default(),
+            None => replica.map(|it| self.detail(headline, standing, it, leader, is_down)).unwrap_or_default(),
         };
 
         let is_routine = is_quiet && tiles > 0 && standing == ReplicaStanding::InSync && timer.is_none();
@@ -89,6 +90,7 @@ impl MapContext<'_> {
         standing: ReplicaStanding,
         replica: &ReplicaView,
         leader: Option<&ReplicaView>,
+        is_down: bool,
     ) -> String {
         let diverged = leader
             .map_or(0, |leader| replica.tail.iter().rev().take_while(|it| marks::has_diverged(it, leader)).count());
@@ -106,6 +108,10 @@ impl MapContext<'_> {
                 format!("Last stable offset {}", replica.last_stable_offset)
             }
             ReplicaStanding::Leader => format!("High watermark {}", replica.high_watermark),
+            // A real broker reports its records only while a page watches it, so one that went down earlier has none.
+            _ if replica.tail.is_empty() && replica.log_end_offset > replica.log_start_offset && is_down => {
+                format!("Log ends at {}", replica.log_end_offset)
+            }
             _ if diverged > 0 && !self.props.snapshot.hides_diagnosis() => {
                 format!("{diverged}{} diverged", if diverged == replica.tail.len() { "+" } else { "" })
             }

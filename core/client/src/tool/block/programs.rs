@@ -164,7 +164,7 @@ pub(super) fn identify(mut words: &[Word]) -> Program<'_> {
             }
             "kafka-lab" => match arguments.iter().position(|word| is_for_shell(&word.text)) {
                 Some(at) => &arguments[at..],
-                None => return stop("Run kafka-lab in a terminal. This console has only Kafka's tools."),
+                None => return stop("Run kafka-lab in a terminal. Here, use Kafka's tools, such as kafka-topics."),
             },
             _ if is_in(PREFIXES, name) => match arguments.iter().position(|word| is_for_shell(&word.text)) {
                 // Any other word before it is a program such as `xargs`, which would change the command.

@@ -59,8 +59,12 @@ pub(super) fn topic_list(
 
 #[component]
 fn Totals() -> Html {
-    let info = use_cluster().info;
-    html! { { [(info.topics, "topic"), (info.brokers.len(), "broker")].map(|(count, noun)| counted(count as i64, noun)).join(" on ") } }
+    let cluster = use_cluster();
+    let info = &cluster.info;
+    let totals =
+        [(info.topics, "topic"), (info.brokers.len(), "broker")].map(|(count, noun)| counted(count as i64, noun));
+    let down = cluster.brokers_down();
+    html! { <>{ totals.join(" on ") }if down > 0 { { format!(", {down} of them down") } }</> }
 }
 
 fn table(list: &TopicList, is_searching: bool) -> Html {
