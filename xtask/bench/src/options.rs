@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn a_filtered_run_is_not_recorded() {
-        let options = parse("features --rows *-zstd,members-50").unwrap();
+        let options = parse("workloads --rows *-zstd,members-50").unwrap();
         assert_eq!(options.names, ["workloads"]);
         assert_eq!(["json-zstd", "members-50", "members-500"].map(|row| options.selects(row)), [true, true, false]);
         assert!(options.is_partial());
