@@ -160,7 +160,9 @@ impl Rescue {
                 "The bookmark was still before the tea, so the next worker read the order and charged it.".into()
             }
             Self::ChargeHadLeft => "The worker had already sent the charge when you crashed it.".into(),
-            Self::CommitHadLeft => "The worker had already sent its commit, so the bookmark moved past the tea.".into(),
+            Self::CommitHadLeft => {
+                "The commit went out before another worker could read the order, and moved the bookmark.".into()
+            }
             Self::NotChargedYet => {
                 "One worker stopped before it had sent a charge, so the other made the only one.".into()
             }

@@ -138,8 +138,9 @@ async fn kafkas_own_tools_on_real_processes() {
 #[tokio::test]
 async fn the_map_keeps_its_console_and_accounts_for_a_kill_during_a_visit_to_the_topics() {
     let Some(cluster) = Server::up() else { return };
-    cluster.command("topics create orders --partitions 1 --replication-factor 3");
     let page = Page::open(&cluster.url("/#live"), 1366, 700).await;
+    page.until("a cluster", "lab.view().nodes.filter(n => n.broker?.fenced === false).length", |it| it == 3).await;
+    cluster.command("topics create orders --partitions 1 --replication-factor 3");
     let until_shown = async |text: &str| {
         page.until(text, "document.body.innerText", |it| it.as_str().is_some_and(|it| it.contains(text))).await;
     };

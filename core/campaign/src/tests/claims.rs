@@ -214,12 +214,7 @@ pub(super) fn check_rescue(line: &Line, faults: &mut Faults) {
         Rescue::ChargeHadLeft => {
             line.iter().any(|it| it.made.is_some() && it.state().billing.workers[0].charge != Progress::Failed)
         }
-        Rescue::CommitHadLeft => {
-            let mut moves = line.iter().filter(|it| it.made.is_some());
-            let was_sent =
-                moves.any(|it| !matches!(it.state().billing.workers[0].commit, Progress::Open | Progress::Failed));
-            was_sent && count(line, Fact::Read) == 1 && billing.committed_offset > 2
-        }
+        Rescue::CommitHadLeft => count(line, Fact::Read) == 1 && billing.committed_offset > 2,
         Rescue::NotChargedYet => count(line, Fact::ChargeSent) == 1,
         Rescue::Transaction => billing.aborted() > 0,
         Rescue::Fencing => {
