@@ -121,7 +121,7 @@ impl Cards<'_> {
             None => chip(width),
             Some([]) if node.card.chips.len() > 1 => chip(width),
             Some(log) if has_several && context.is_narrow() => {
-                beside(width - 29.0, &log[log.len().saturating_sub(1)..], 1)
+                beside(width - 24.0, &log[log.len().saturating_sub(1)..], 1)
             }
             Some(log) if width >= 163.0 => beside(76.0 + (width - 163.0) / 6.0, log, RECORD_SLOTS),
             Some(log) => Block::stack([chip(width), records(log, RECORD_SLOTS, line)], 3.0),

@@ -229,6 +229,8 @@ impl RowContext<'_> {
             // Where the word for a removed record does not fit, a cross stands for it.
             TileKind::Removed if word.size(room).0 > room => Text::glyph("x", 20.0),
             TileKind::Removed | TileKind::Empty => word,
+            // A wider font needs the margin.
+            TileKind::Marker if fitted(&tile.value, most_px, room).width() + 2.0 > room => marker(&tile.value),
             _ => fitted(&tile.value, most_px, room),
         };
 
@@ -364,8 +366,13 @@ fn numbered_tile(tile: &Tile, frame: Rect, most_px: f64) -> Block {
     let below = match Text::plain(word, SMALLEST_PX) {
         text if text.width() <= room => text,
         _ if is_record => badge(word, 4.0),
-        _ => Text::glyph(if word == "Commit" { "check" } else { "x" }, 15.0),
+        _ => marker(word),
     };
     let text = fitted(&tile.offset.to_string(), most_px, room).above(below).wrap(Wrap::Never);
     style::tile(tile, frame, text).known_as(format!("offset:{}", tile.offset))
+}
+
+/// Returns the sign that stands for the `word` of a tile that is no record.
+fn marker(word: &str) -> Text {
+    Text::glyph(if word == "Commit" { "check" } else { "x" }, 15.0)
 }

@@ -71,6 +71,7 @@ fn wired(cx: &SceneContext<'_>, canvas: &mut Canvas, brokers: &[(&NodeView, &Bro
         heading(cx, canvas, node, area);
 
         let (inset, above, gap) = cx.pick((12.0, 34.0, 24.0), (3.0, 26.0, 18.0));
+        canvas.landmark("", Rect { h: above - 4.0, ..area });
         let disk = |number: usize| {
             rect(area.x + inset, area.y + above, area.w - 2.0 * inset, area.h - above - inset).row(number - 1, 2, gap)
         };

@@ -37,6 +37,7 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, log: &ReplicaView
         let kept = Rect { x: limit, w: track.right() - limit, ..track };
         let text = format!("Kept for {}", duration_in_words(ms as i64));
         canvas.card(Card::new("retention", kept, "sc-age"), text.into());
+        canvas.landmark("", Rect::around((kept.mid_x(), kept.y + 16.0), (130.0, 22.0)));
     }
     canvas.wire(&Path::through(&[(track.x, track.bottom()), (track.right(), track.bottom())]), Line::Idle);
     let ago = format!("{} ago", duration_in_words(behind_ms as i64));

@@ -95,6 +95,9 @@ pub(super) fn draw(cx: &SceneContext<'_>, canvas: &mut Canvas, security: &Securi
         let (class, glyph) = outcome.look();
         let card = Card::new(part, layout.checks[index], classes!("sc-set", "gt-check", class)).named(title, "");
         canvas.card(card, html! { <><b>{ title }</b><small>{ text }</small></> });
+        if cx.is_narrow() {
+            canvas.landmark("", layout.checks[index].grown(-6.0));
+        }
         let light = html! { <Glyph name={glyph} {class} /> };
         canvas.mark(&format!("light:{part}"), Rect::around(point, (28.0, 28.0)), "gt-light", light);
     }

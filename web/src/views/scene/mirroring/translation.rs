@@ -36,6 +36,9 @@ impl Picture<'_> {
                 { controls::process(cx, MirrorView::ID, MirrorView::NAME, process) }
             </>
         };
+        if cx.is_narrow() {
+            canvas.landmark("", Rect { h: 24.0, ..card });
+        }
         let class = classes!("sc-card", "mr-card", "is-mirror", widgets::process_class(process));
         canvas.card(Card::new("mirror", card, class).named("MirrorMaker 2", state).of_node(MirrorView::ID), content);
 
