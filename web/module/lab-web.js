@@ -16,10 +16,6 @@ function __wbg_get_imports() {
             const ret = typeof(arg0) === 'function';
             return ret;
         },
-        __wbg___wbindgen_is_null_fd4dbb75614cd67b: function(arg0) {
-            const ret = arg0 === null;
-            return ret;
-        },
         __wbg___wbindgen_is_undefined_0f0b54445780118d: function(arg0) {
             const ret = arg0 === undefined;
             return ret;
@@ -59,10 +55,6 @@ function __wbg_get_imports() {
             const ret = arg0.altKey;
             return ret;
         },
-        __wbg_appendChild_fb3ba2adab204ee4: function() { return handleError(function (arg0, arg1) {
-            const ret = arg0.appendChild(arg1);
-            return ret;
-        }, arguments); },
         __wbg_append_9391ef0dd1ea671d: function() { return handleError(function (arg0, arg1) {
             arg0.append(arg1);
         }, arguments); },
@@ -70,10 +62,6 @@ function __wbg_get_imports() {
             const ret = arg0.apply(arg1, arg2);
             return ret;
         }, arguments); },
-        __wbg_arrayBuffer_e1b5f26dc8b8bd92: function(arg0) {
-            const ret = arg0.arrayBuffer();
-            return ret;
-        },
         __wbg_atob_099dc2113511b88c: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = arg1.atob(getStringFromWasm0(arg2, arg3));
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
@@ -158,10 +146,6 @@ function __wbg_get_imports() {
             const ret = arg0.clipboard;
             return ret;
         },
-        __wbg_cloneNode_222888ba7a9b8336: function() { return handleError(function (arg0, arg1) {
-            const ret = arg0.cloneNode(arg1 !== 0);
-            return ret;
-        }, arguments); },
         __wbg_cloneNode_e6ba584e9d8e3d53: function() { return handleError(function (arg0) {
             const ret = arg0.cloneNode();
             return ret;
@@ -220,10 +204,6 @@ function __wbg_get_imports() {
             const ret = arg0.data;
             return ret;
         },
-        __wbg_decodeURIComponent_b8ed14508ae65cb6: function() { return handleError(function (arg0, arg1) {
-            const ret = decodeURIComponent(getStringFromWasm0(arg0, arg1));
-            return ret;
-        }, arguments); },
         __wbg_defaultPrevented_c2155719149bc3fb: function(arg0) {
             const ret = arg0.defaultPrevented;
             return ret;
@@ -233,6 +213,9 @@ function __wbg_get_imports() {
             return ret;
         },
         __wbg_disconnect_4bdba5607f0472c1: function(arg0) {
+            arg0.disconnect();
+        },
+        __wbg_disconnect_efb80e502857c775: function(arg0) {
             arg0.disconnect();
         },
         __wbg_dispatchEvent_45bb5b2aebdfca5f: function() { return handleError(function (arg0, arg1) {
@@ -286,10 +269,6 @@ function __wbg_get_imports() {
             const ret = arg0.files;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
-        __wbg_firstChild_be312f12d45d238a: function(arg0) {
-            const ret = arg0.firstChild;
-            return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
-        },
         __wbg_focus_4f7db90d8c3c90f0: function() { return handleError(function (arg0, arg1) {
             arg0.focus(arg1);
         }, arguments); },
@@ -315,10 +294,6 @@ function __wbg_get_imports() {
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         },
-        __wbg_getBoundingClientRect_543aad7a22953626: function(arg0) {
-            const ret = arg0.getBoundingClientRect();
-            return ret;
-        },
         __wbg_getBoundingClientRect_9bc6372a0b30ff97: function(arg0) {
             const ret = arg0.getBoundingClientRect();
             return ret;
@@ -342,10 +317,6 @@ function __wbg_get_imports() {
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_getPointAtLength_c24975eeccd80c75: function(arg0, arg1) {
-            const ret = arg0.getPointAtLength(arg1);
-            return ret;
-        },
         __wbg_getPropertyValue_eec58ec263209b7f: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = arg1.getPropertyValue(getStringFromWasm0(arg2, arg3));
             const ptr1 = passStringToWasm0(ret, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
@@ -353,10 +324,6 @@ function __wbg_get_imports() {
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_getScreenCTM_3dd734f83dc40c3b: function(arg0) {
-            const ret = arg0.getScreenCTM();
-            return ret;
-        },
         __wbg_getSelection_c6052cd61b2ac075: function() { return handleError(function (arg0) {
             const ret = arg0.getSelection();
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
@@ -367,10 +334,6 @@ function __wbg_get_imports() {
         },
         __wbg_getTimezoneOffset_0b2878da35e86113: function(arg0) {
             const ret = arg0.getTimezoneOffset();
-            return ret;
-        },
-        __wbg_getTotalLength_adde84b8323a96ab: function(arg0) {
-            const ret = arg0.getTotalLength();
             return ret;
         },
         __wbg_get_3cff25fa59904b7a: function(arg0, arg1) {
@@ -400,10 +363,6 @@ function __wbg_get_imports() {
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_height_d11b447685e54e7c: function(arg0) {
-            const ret = arg0.height;
-            return ret;
-        },
         __wbg_hidden_342b8896243cdab3: function(arg0) {
             const ret = arg0.hidden;
             return ret;
@@ -597,16 +556,6 @@ function __wbg_get_imports() {
             const ret = result;
             return ret;
         },
-        __wbg_instanceof_Shape_6cfb47e55a5fbc8a: function(arg0) {
-            let result;
-            try {
-                result = arg0 instanceof SVGGeometryElement;
-            } catch (_) {
-                result = false;
-            }
-            const ret = result;
-            return ret;
-        },
         __wbg_instanceof_Window_a068c279556a11b5: function(arg0) {
             let result;
             try {
@@ -664,10 +613,6 @@ function __wbg_get_imports() {
             const ret = arg0.length;
             return ret;
         },
-        __wbg_length_6113f018ede03ea4: function(arg0) {
-            const ret = arg0.length;
-            return ret;
-        },
         __wbg_length_636160d94aa8f1db: function(arg0) {
             const ret = arg0.length;
             return ret;
@@ -696,10 +641,6 @@ function __wbg_get_imports() {
             const ret = arg0.matches(getStringFromWasm0(arg1, arg2));
             return ret;
         }, arguments); },
-        __wbg_matrixTransform_d88d0cd81b33fe68: function(arg0, arg1) {
-            const ret = arg0.matrixTransform(arg1);
-            return ret;
-        },
         __wbg_message_26a5ff4efdfa13dc: function(arg0) {
             const ret = arg0.message;
             return ret;
@@ -734,10 +675,6 @@ function __wbg_get_imports() {
             const ret = new Date();
             return ret;
         },
-        __wbg_new_336ad3f9aa8c8f5f: function() {
-            const ret = new Range();
-            return ret;
-        },
         __wbg_new_3fe072497954dd0e: function() { return handleError(function (arg0) {
             const ret = new ResizeObserver(arg0);
             return ret;
@@ -749,7 +686,7 @@ function __wbg_get_imports() {
                     const a = state0.a;
                     state0.a = 0;
                     try {
-                        return wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(a, state0.b, arg0, arg1);
+                        return wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined_______true_(a, state0.b, arg0, arg1);
                     } finally {
                         state0.a = a;
                     }
@@ -759,10 +696,6 @@ function __wbg_get_imports() {
             } finally {
                 state0.a = 0;
             }
-        },
-        __wbg_new_5171a2fe04949f0c: function(arg0) {
-            const ret = new Uint8Array(arg0);
-            return ret;
         },
         __wbg_new_5c129466051b228f: function() {
             const ret = new Object();
@@ -780,6 +713,10 @@ function __wbg_get_imports() {
             const ret = new Error();
             return ret;
         },
+        __wbg_new_cb81f3b007bc091d: function() { return handleError(function () {
+            const ret = new FileReader();
+            return ret;
+        }, arguments); },
         __wbg_new_d8ed25e98a95d30d: function() { return handleError(function (arg0, arg1) {
             const ret = new WebSocket(getStringFromWasm0(arg0, arg1));
             return ret;
@@ -799,7 +736,7 @@ function __wbg_get_imports() {
                     const a = state0.a;
                     state0.a = 0;
                     try {
-                        return wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(a, state0.b, arg0, arg1);
+                        return wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined_______true_(a, state0.b, arg0, arg1);
                     } finally {
                         state0.a = a;
                     }
@@ -928,9 +865,6 @@ function __wbg_get_imports() {
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
         }, arguments); },
-        __wbg_prototypesetcall_b166d12b7c89fd45: function(arg0, arg1, arg2) {
-            Uint8Array.prototype.set.call(getArrayU8FromWasm0(arg0, arg1), arg2);
-        },
         __wbg_pushState_826fa299e3b54a73: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             arg0.pushState(arg1, getStringFromWasm0(arg2, arg3));
         }, arguments); },
@@ -965,6 +899,9 @@ function __wbg_get_imports() {
             const ret = Math.random();
             return ret;
         },
+        __wbg_readAsText_4da4019a6d997166: function() { return handleError(function (arg0, arg1) {
+            arg0.readAsText(arg1);
+        }, arguments); },
         __wbg_relatedTarget_5699b66391cc0740: function(arg0) {
             const ret = arg0.relatedTarget;
             return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
@@ -1016,6 +953,10 @@ function __wbg_get_imports() {
             const ret = Promise.resolve(arg0);
             return ret;
         },
+        __wbg_result_cf1c16e0b0933c49: function() { return handleError(function (arg0) {
+            const ret = arg0.result;
+            return ret;
+        }, arguments); },
         __wbg_revokeObjectURL_922b4fdd629a0388: function() { return handleError(function (arg0, arg1) {
             URL.revokeObjectURL(getStringFromWasm0(arg0, arg1));
         }, arguments); },
@@ -1057,9 +998,6 @@ function __wbg_get_imports() {
         __wbg_selectAllChildren_69b6e869f5a91a4d: function() { return handleError(function (arg0, arg1) {
             arg0.selectAllChildren(arg1);
         }, arguments); },
-        __wbg_selectNodeContents_7ed444f83e0773ad: function(arg0, arg1) {
-            arg0.selectNodeContents(arg1);
-        },
         __wbg_select_1f0b445d997a2273: function(arg0) {
             arg0.select();
         },
@@ -1095,9 +1033,6 @@ function __wbg_get_imports() {
         __wbg_setPointerCapture_2067fbf38f30c94f: function() { return handleError(function (arg0, arg1) {
             arg0.setPointerCapture(arg1);
         }, arguments); },
-        __wbg_setProperty_ab1471ead598f88c: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4) {
-            arg0.setProperty(getStringFromWasm0(arg1, arg2), getStringFromWasm0(arg3, arg4));
-        }, arguments); },
         __wbg_setSelectionRange_f4171f98f32d70ce: function() { return handleError(function (arg0, arg1, arg2) {
             arg0.setSelectionRange(arg1 >>> 0, arg2 >>> 0);
         }, arguments); },
@@ -1116,6 +1051,9 @@ function __wbg_get_imports() {
         __wbg_set_attribute_filter_1b1cb5ecb5b5c811: function(arg0, arg1) {
             arg0.attributeFilter = arg1;
         },
+        __wbg_set_attributes_602205c7bb31ad0f: function(arg0, arg1) {
+            arg0.attributes = arg1 !== 0;
+        },
         __wbg_set_block_cfbff98c16b874e8: function(arg0, arg1) {
             arg0.block = __wbindgen_enum_ScrollLogicalPosition[arg1];
         },
@@ -1124,6 +1062,9 @@ function __wbg_get_imports() {
         },
         __wbg_set_capture_6f8447f0298d9300: function(arg0, arg1) {
             arg0.capture = arg1 !== 0;
+        },
+        __wbg_set_character_data_1f3ff73dd834852b: function(arg0, arg1) {
+            arg0.characterData = arg1 !== 0;
         },
         __wbg_set_checked_29a318bb5a87b0eb: function(arg0, arg1) {
             arg0.checked = arg1 !== 0;
@@ -1151,6 +1092,9 @@ function __wbg_get_imports() {
         },
         __wbg_set_onclose_2e676adfa51c3b0f: function(arg0, arg1) {
             arg0.onclose = arg1;
+        },
+        __wbg_set_onloadend_490199464a61797d: function(arg0, arg1) {
+            arg0.onloadend = arg1;
         },
         __wbg_set_onmessage_fe2df943d7b47b70: function(arg0, arg1) {
             arg0.onmessage = arg1;
@@ -1259,10 +1203,6 @@ function __wbg_get_imports() {
             const ret = JSON.stringify(arg0);
             return ret;
         }, arguments); },
-        __wbg_style_8ebbb8d0d0d780ba: function(arg0) {
-            const ret = arg0.style;
-            return ret;
-        },
         __wbg_subtree_id_068c7f13aa377848: function(arg0) {
             const ret = arg0.__yew_subtree_id;
             return isLikeNone(ret) ? Number.MAX_SAFE_INTEGER : (ret) >>> 0;
@@ -1273,6 +1213,10 @@ function __wbg_get_imports() {
             const len1 = WASM_VECTOR_LEN;
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 1, len1, true);
             getDataViewMemory0().setInt32((arg0 >>> 0) + 4 * 0, ptr1, true);
+        },
+        __wbg_target_263877b1924f7130: function(arg0) {
+            const ret = arg0.target;
+            return isLikeNone(ret) ? 0 : addToExternrefTable0(ret);
         },
         __wbg_target_fc476260f713ed42: function(arg0) {
             const ret = arg0.target;
@@ -1352,93 +1296,82 @@ function __wbg_get_imports() {
             const ret = arg0.writeText(getStringFromWasm0(arg1, arg2));
             return ret;
         },
-        __wbg_x_28e1290e62d6f2a9: function(arg0) {
-            const ret = arg0.x;
-            return ret;
-        },
-        __wbg_x_c3d92abaf4224a1e: function(arg0) {
-            const ret = arg0.x;
-            return ret;
-        },
-        __wbg_y_1b3e8d9583481907: function(arg0) {
-            const ret = arg0.y;
-            return ret;
-        },
-        __wbg_y_3f75fbb88ad80675: function(arg0) {
-            const ret = arg0.y;
-            return ret;
-        },
         __wbindgen_generic_0000000000000001: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 28, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue__true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 27, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue__true_);
             return ret;
         },
         __wbindgen_generic_0000000000000002: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 30, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 29, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue___true_);
             return ret;
         },
         __wbindgen_generic_0000000000000003: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 32, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue______true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 31, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000004: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 364, ret: Result(Unit), inner_ret: Some(Result(Unit)) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_b5add5a7abf6cea1___JsError___true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 341, ret: Result(Unit), inner_ret: Some(Result(Unit)) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_a6dd42d864872f2___JsError___true_);
             return ret;
         },
         __wbindgen_generic_0000000000000005: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [F64], shim_idx: 43, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___f64______true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [F64], shim_idx: 42, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___f64______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000006: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("Array<any>")], shim_idx: 34, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("Array<any>")], shim_idx: 33, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Array______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000007: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("MessageEvent")], shim_idx: 34, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true__7);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [NamedExternref("MessageEvent")], shim_idx: 33, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Array______true__7);
             return ret;
         },
         __wbindgen_generic_0000000000000008: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 12, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 13, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures________invoke___web_sys_d1e1e001745454ec___features__gen_Event__Event______true_);
             return ret;
         },
         __wbindgen_generic_0000000000000009: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 1662, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true__1_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Ref(NamedExternref("Event"))], shim_idx: 1674, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures________invoke___web_sys_d1e1e001745454ec___features__gen_Event__Event______true__1_);
             return ret;
         },
         __wbindgen_generic_000000000000000a: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [String], shim_idx: 36, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [String], shim_idx: 35, ret: Result(Externref), inner_ret: Some(Result(Externref)) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue___true_);
             return ret;
         },
         __wbindgen_generic_000000000000000b: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 39, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Vector(NamedExternref("MutationRecord")), NamedExternref("MutationObserver")], shim_idx: 25, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___alloc_e55a19737d9c830c___vec__Vec_web_sys_d1e1e001745454ec___features__gen_MutationRecord__MutationRecord___web_sys_d1e1e001745454ec___features__gen_MutationObserver__MutationObserver______true_);
             return ret;
         },
         __wbindgen_generic_000000000000000c: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 41, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
-            const ret = makeClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 38, ret: Externref, inner_ret: Some(Externref) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__true_);
             return ret;
         },
         __wbindgen_generic_000000000000000d: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 55, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
-            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true__1_);
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 40, ret: Unit, inner_ret: Some(Unit) }, mutable: false }) -> Externref`.
+            const ret = makeClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke_______true_);
             return ret;
         },
-        __wbindgen_generic_000000000000000e: function(arg0) {
+        __wbindgen_generic_000000000000000e: function(arg0, arg1) {
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [], shim_idx: 54, ret: Unit, inner_ret: Some(Unit) }, mutable: true }) -> Externref`.
+            const ret = makeMutClosure(arg0, arg1, wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke_______true__1_);
+            return ret;
+        },
+        __wbindgen_generic_000000000000000f: function(arg0) {
             // Cast intrinsic for `F64 -> Externref`.
             const ret = arg0;
             return ret;
         },
-        __wbindgen_generic_000000000000000f: function(arg0, arg1) {
+        __wbindgen_generic_0000000000000010: function(arg0, arg1) {
             // Cast intrinsic for `Ref(String) -> Externref`.
             const ret = getStringFromWasm0(arg0, arg1);
             return ret;
@@ -1458,75 +1391,81 @@ function __wbg_get_imports() {
     };
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true_(arg0, arg1) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true_(arg0, arg1);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke_______true_(arg0, arg1) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke_______true_(arg0, arg1);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true__1_(arg0, arg1) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke_______true__1_(arg0, arg1);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke_______true__1_(arg0, arg1) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke_______true__1_(arg0, arg1);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1) {
-    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__true_(arg0, arg1) {
+    const ret = wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__true_(arg0, arg1);
     return ret;
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue______true_(arg0, arg1, arg2) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue______true_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue______true_(arg0, arg1, arg2);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true_(arg0, arg1, arg2) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Array______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Array______true_(arg0, arg1, arg2);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true__7(arg0, arg1, arg2) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Array______true__7(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Array______true__7(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Array______true__7(arg0, arg1, arg2);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true_(arg0, arg1, arg2) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures________invoke___web_sys_d1e1e001745454ec___features__gen_Event__Event______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures________invoke___web_sys_d1e1e001745454ec___features__gen_Event__Event______true_(arg0, arg1, arg2);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true__1_(arg0, arg1, arg2) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures________invoke___web_sys_7b0f1443ee780e39___features__gen_Event__Event______true__1_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures________invoke___web_sys_d1e1e001745454ec___features__gen_Event__Event______true__1_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures________invoke___web_sys_d1e1e001745454ec___features__gen_Event__Event______true__1_(arg0, arg1, arg2);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1, arg2) {
-    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue__true_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue__true_(arg0, arg1, arg2) {
+    const ret = wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue__true_(arg0, arg1, arg2);
     return ret;
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_b5add5a7abf6cea1___JsError___true_(arg0, arg1, arg2) {
-    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_b5add5a7abf6cea1___JsError___true_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_a6dd42d864872f2___JsError___true_(arg0, arg1, arg2) {
+    const ret = wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__core_6a51abefd5362b2___result__Result_____wasm_bindgen_a6dd42d864872f2___JsError___true_(arg0, arg1, arg2);
     if (ret[1]) {
         throw takeFromExternrefTable0(ret[0]);
     }
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, arg2) {
-    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___wasm_bindgen_b5add5a7abf6cea1___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue___true_(arg0, arg1, arg2) {
+    const ret = wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___wasm_bindgen_a6dd42d864872f2___JsValue__core_6a51abefd5362b2___result__Result_wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue___true_(arg0, arg1, arg2);
     if (ret[2]) {
         throw takeFromExternrefTable0(ret[1]);
     }
     return takeFromExternrefTable0(ret[0]);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(arg0, arg1, arg2, arg3) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined___js_sys_1c0168c13d107f6___Function_fn_wasm_bindgen_b5add5a7abf6cea1___JsValue_____wasm_bindgen_b5add5a7abf6cea1___sys__Undefined_______true_(arg0, arg1, arg2, arg3);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined_______true_(arg0, arg1, arg2, arg3) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined___js_sys_668408237b90650b___Function_fn_wasm_bindgen_a6dd42d864872f2___JsValue_____wasm_bindgen_a6dd42d864872f2___sys__Undefined_______true_(arg0, arg1, arg2, arg3);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, arg2) {
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue___true_(arg0, arg1, arg2) {
     const ptr0 = passStringToWasm0(arg2, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
     const len0 = WASM_VECTOR_LEN;
-    const ret = wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_b5add5a7abf6cea1___JsValue__wasm_bindgen_b5add5a7abf6cea1___JsValue___true_(arg0, arg1, ptr0, len0);
+    const ret = wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___alloc_e55a19737d9c830c___string__String__core_6a51abefd5362b2___result__Result_wasm_bindgen_a6dd42d864872f2___JsValue__wasm_bindgen_a6dd42d864872f2___JsValue___true_(arg0, arg1, ptr0, len0);
     if (ret[2]) {
         throw takeFromExternrefTable0(ret[1]);
     }
     return takeFromExternrefTable0(ret[0]);
 }
 
-function wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___f64______true_(arg0, arg1, arg2) {
-    wasm.wasm_bindgen_b5add5a7abf6cea1___convert__closures_____invoke___f64______true_(arg0, arg1, arg2);
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___alloc_e55a19737d9c830c___vec__Vec_web_sys_d1e1e001745454ec___features__gen_MutationRecord__MutationRecord___web_sys_d1e1e001745454ec___features__gen_MutationObserver__MutationObserver______true_(arg0, arg1, arg2, arg3) {
+    const ptr0 = passArrayJsValueToWasm0(arg2, wasm.__wbindgen_malloc);
+    const len0 = WASM_VECTOR_LEN;
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___alloc_e55a19737d9c830c___vec__Vec_web_sys_d1e1e001745454ec___features__gen_MutationRecord__MutationRecord___web_sys_d1e1e001745454ec___features__gen_MutationObserver__MutationObserver______true_(arg0, arg1, ptr0, len0, arg3);
+}
+
+function wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___f64______true_(arg0, arg1, arg2) {
+    wasm.wasm_bindgen_a6dd42d864872f2___convert__closures_____invoke___f64______true_(arg0, arg1, arg2);
 }
 
 
@@ -1612,11 +1551,6 @@ function getArrayJsValueFromWasm0(ptr, len) {
     }
     wasm.__externref_drop_slice(ptr, len);
     return result;
-}
-
-function getArrayU8FromWasm0(ptr, len) {
-    ptr = ptr >>> 0;
-    return getUint8ArrayMemory0().subarray(ptr / 1, ptr / 1 + len);
 }
 
 let cachedDataViewMemory0 = null;
