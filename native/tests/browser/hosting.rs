@@ -19,6 +19,7 @@
 //! - 0.7.0 also has answers of each scoring, and mistakes with their text and their cluster. Its interview holds the
 //!   answer to an open question, and asks the question on the cluster. The page of e05dbebe saved it.
 //! - 0.8.0 is the session of `recording.rs` on the page of 73e239d69.
+//! - 0.9.0 also has a win of the campaign.
 //! - `absorbed-lessons.json` is local storage with progress in lessons that have since been merged, in the fields of
 //!   0.3.0. `web/controller/src/saved/merged.rs` reads it.
 //!
