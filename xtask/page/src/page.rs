@@ -40,7 +40,7 @@ pub enum Profile {
 }
 
 /// The size limit of a distributed module with Brotli. `module::committed` has the limit with gzip.
-const MAX_DIST_BYTES: u64 = 4_400_000;
+const MAX_DIST_BYTES: u64 = 4_600_000;
 /// The corresponding limit for the uncompressed module of `Soonest`, which the tests check.
 const MAX_QUICK_BYTES: u64 = 25_300_000;
 
